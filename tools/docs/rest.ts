@@ -78,7 +78,6 @@ const BASE_TYPES: Readonly<Record<string, string>> = {
   Alert: 'Metric',
   NewAccessToken: 'AccessToken',
   NewInvitation: 'Invitation',
-  PeerUpkeep: 'PeerAdminState',
 }
 
 /** Descriptions of responses that the page's introduction covers. */

@@ -62,7 +62,7 @@ describe('ipfs gc', () => {
   ] as const)('that fails on a peer in the state %s with the error "%s" exits with %i', async (state, error, code) => {
     const { api, run } = await start()
     const peer = { peer: OTHER, peername: 'two', version: '', ipfsError: '', dashboards: [], state, error }
-    Object.assign(api, { overview: async () => ({ pins: 0, scarcePins: 0, peers: [peer] }) })
+    Object.assign(api, { overview: async () => ({ pins: 0, peers: [peer] }) })
     api.garbage = (await api.repoGc()).map((each) => (each.peer === OTHER ? { ...each, error: 'failed' } : each))
     expect(await run('ipfs', 'gc')).toMatchObject({ code, stderr: expect.stringContaining(': two') })
   })

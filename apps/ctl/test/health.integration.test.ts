@@ -20,7 +20,7 @@ const PEER: PeerOverview = {
 /** Runs `health` against a peer with this overview, for which a new count of the replicas gives `counted`, or fails. */
 async function health(changes: Partial<ClusterOverview>, counted: ReplicaHealth | undefined, ...flags: string[]) {
   const { api, host } = await startCluster()
-  const overview: ClusterOverview = { pins: 1, scarcePins: 0, peers: [PEER], ...changes }
+  const overview: ClusterOverview = { pins: 1, peers: [PEER], ...changes }
   Object.assign(api, {
     overview: async () => overview,
     replicaHealth: async () => counted ?? Promise.reject(new Error('cannot count')),

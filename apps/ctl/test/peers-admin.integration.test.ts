@@ -69,10 +69,12 @@ it('rebalance --stop ends a rebalance', async () => {
   expect(stops).toBe(1)
 })
 
-it('the deprecated peers upkeep shows a leaving peer', async () => {
+it('peers admin-state shows a leaving peer', async () => {
   const { api, host } = await startCluster()
-  Object.assign(api, { upkeep: () => [{ peer: OTHER, isDrained: true, isLeaving: true, maintenanceUntil: undefined }] })
-  expect((await runProgram(['-l', host, 'peers', 'upkeep'])).stdout).toBe(
+  Object.assign(api, {
+    adminStates: () => [{ peer: OTHER, isDrained: true, isLeaving: true, maintenanceUntil: undefined }],
+  })
+  expect((await runProgram(['-l', host, 'peers', 'admin-state'])).stdout).toBe(
     `${OTHER} | leaving: will be removed from the cluster once other peers hold its pins\n`,
   )
 })

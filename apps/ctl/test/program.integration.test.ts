@@ -689,7 +689,6 @@ it('commands lists all commands', async () => {
       'peers drain',
       'peers maintenance',
       'peers admin-state',
-      'peers upkeep',
       'add',
       'ls',
       'diff',

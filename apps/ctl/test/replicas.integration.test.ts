@@ -85,7 +85,6 @@ describe('status and pin ls', () => {
 
   it.each([
     ['--under-replicated', [SHORT, LOST]],
-    ['--scarce', [SHORT, LOST]],
     ['--unavailable', [LOST]],
   ])('status %s selects by replicas', async (flag, cids) => {
     const { run } = await degraded()
@@ -112,11 +111,9 @@ describe('status and pin ls', () => {
     expect((await run('pin', 'ls', LOST)).stdout).not.toContain('Size')
   })
 
-  it('status of all pins prints the counts on stderr, also for an older peer', async () => {
+  it('status of all pins prints the counts on stderr', async () => {
     const { api, run } = await degraded()
     expect((await run('status')).stderr).toBe('')
-    api.readiness = { ...api.readiness, scarcePins: 2 }
-    expect((await run('status')).stderr).toBe('2 pins are under-replicated: see `ipfs-cluster-ctl status --scarce`\n')
     api.readiness = { ...api.readiness, replicas: { underReplicated: 2, unavailable: 1 } }
     expect((await run('status')).stderr).toBe(
       '2 pins are under-replicated: see `ipfs-cluster-ctl status --under-replicated`\n' +

@@ -141,7 +141,7 @@ it('shows the space of each peer, and says once that a peer is unreachable', asy
     { ...emptyOverview(api.self.id, 'one'), usedBytes: 3_000_000n, freeBytes: 40_000_000_000n },
     { ...emptyOverview(OTHER, 'two'), error },
   ]
-  Object.assign(api, { overview: async () => ({ pins: 4, scarcePins: 0, peers }) })
+  Object.assign(api, { overview: async () => ({ pins: 4, peers }) })
   const other = (await api.status(CID)).peerMap.get(OTHER)
   for (const cid of [CID, LARGE])
     if (other) api.statuses.set(cid, new Map([[OTHER, { ...other, status: TrackerStatus.clusterError, error }]]))

@@ -19,7 +19,7 @@ function scraped() {
 
 it('the replica gauges have no sample before the first count, and current values afterwards', async () => {
   const { cluster, samples } = scraped()
-  const names = /under_replicated|unavailable|scarce/
+  const names = /under_replicated|unavailable/
   expect(await samples(names)).toEqual([])
   for (const [underReplicated, unavailable] of [
     [3, 1],
@@ -29,7 +29,6 @@ it('the replica gauges have no sample before the first count, and current values
     expect(await samples(names)).toEqual([
       `ipfscluster_pins_under_replicated ${underReplicated}`,
       `ipfscluster_pins_unavailable ${unavailable}`,
-      `ipfscluster_pins_scarce ${underReplicated}`,
     ])
   }
 })

@@ -42,7 +42,6 @@ it('a status line reports a split brain first, with a link to the docs', () => {
 it.each([
   [{ replicas: { underReplicated: 0, unavailable: 0 } }, 'READY; cluster abc;'],
   [{ replicas: { underReplicated: 3, unavailable: 1 } }, 'READY; 3 pins under-replicated; 1 pin unavailable; cluster'],
-  [{ scarcePins: 3 }, 'READY; 3 pins under-replicated; cluster'],
 ])('a status line with %j begins "%s"', (counts, start) => {
   expect(statusLine({ ...facts, status: { ...facts.status, ...counts } }).slice(0, start.length)).toBe(start)
 })

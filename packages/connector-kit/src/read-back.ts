@@ -34,7 +34,7 @@ export async function readBack(
     signal = new AbortController().signal,
   }: ReadBackOptions,
 ): Promise<ReadBack> {
-  const result: ReadBack = { blocks: 0, bytes: 0, mended: 0, bad: 0, why: '' }
+  const result: ReadBack = { blocks: 0, bytes: 0, repaired: 0, bad: 0, why: '' }
   const onFailed = (why: string): void => {
     result.bad++
     result.why ||= why
@@ -47,7 +47,7 @@ export async function readBack(
       copiesOf,
       signal,
       onFailed,
-      onRepaired: () => result.mended++,
+      onRepaired: () => result.repaired++,
       // Storing the repaired blocks can take longer than the pin timeout, so report progress as unknown meanwhile.
       onStoring: () => onProgress?.({ blocks: undefined, bytes: undefined }),
     })
@@ -136,7 +136,7 @@ export async function readBack(
   )
   await repair?.flush()
   if (paths && result.bad > 0) result.damagedPaths = paths.all
-  return { ...result, repaired: result.mended, ...malformed?.report }
+  return { ...result, ...malformed?.report }
 }
 
 function linksOrElse(cid: CID, data: Uint8Array, otherwise: (why: string) => readonly CID[]): readonly CID[] {

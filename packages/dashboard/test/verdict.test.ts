@@ -30,7 +30,6 @@ const peer = (name: string, changes: Partial<PeerOverview> = {}): PeerOverview =
 const cluster = (...peers: PeerOverview[]): ClusterOverview => ({
   pins: 5,
   replicas: { underReplicated: 0, unavailable: 0 },
-  scarcePins: 0,
   peers,
 })
 const titles = (overview: ClusterOverview) => findingsOf(overview, NOW).map(({ title }) => title)

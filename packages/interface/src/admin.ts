@@ -26,8 +26,6 @@ export interface AdminApi {
   peerMaintenance?(peer: PeerId, forMs: number, options?: ChangeOptions): Promise<void>
   /** The peers that are drained or in maintenance. */
   adminStates?(): readonly PeerAdminState[]
-  /** @deprecated Use `adminStates`. */
-  upkeep?(): readonly PeerAdminState[]
   /**
    * Moves pins to the peers that hold few bytes relative to their capacity. The first item in the stream is the plan.
    * With `isDryRun`, it is the only item. If the rebalance is interrupted, the next call resumes it, and

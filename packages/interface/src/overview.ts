@@ -95,8 +95,6 @@ export interface ClusterOverview {
   readonly pins: number
   /** Missing until the peer has completed its first replica count. */
   readonly replicas?: ReplicaHealth
-  /** @deprecated Use `replicas.underReplicated`. */
-  readonly scarcePins: number
   /**
    * How many bytes of new content fit at the default replication factors of the reporting peer. Missing if a peer's
    * free space is unknown, and in releases before 1.1.0.

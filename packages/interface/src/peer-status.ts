@@ -82,8 +82,6 @@ export interface PeerStatus {
   diverged?: PinsetDivergence
   /** This peer's latest replica counts. Missing until the first count completes. */
   replicas?: ReplicaHealth
-  /** @deprecated Use `replicas.underReplicated`. Missing if that is 0. */
-  scarcePins?: number
 }
 
 /**

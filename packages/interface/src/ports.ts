@@ -71,8 +71,6 @@ export interface PinListOptions extends ListOptions {
   readonly isDegraded?: boolean
   /** Only pins whose replicas could span more failure domains. */
   readonly isMisplaced?: boolean
-  /** @deprecated Use `isUnderReplicated`. */
-  readonly isScarce?: boolean
 }
 
 /** The shared pinset as this peer has applied it. Reads are local. */
@@ -218,9 +216,7 @@ export interface ReadBack {
   blocks: number
   bytes: number
   /** Number of missing or corrupt blocks that were repaired. */
-  repaired?: number
-  /** @deprecated Use `repaired`. */
-  mended: number
+  repaired: number
   /** Number of blocks that are still missing or corrupt. `why` describes the first such block. */
   bad: number
   why: string

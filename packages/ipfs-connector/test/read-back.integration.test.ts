@@ -58,7 +58,6 @@ describe('unverifiable content is reported as neither intact nor corrupt', () =>
       blocks: 1,
       bytes: 10,
       repaired: 0,
-      mended: 0,
       bad: 0,
       why: '',
     })
@@ -152,7 +151,7 @@ describe('the embedded node', () => {
     expect(await Array.fromAsync(target.repoGc())).toEqual([])
     expect(await target.pinLsCid(pinOf(root.cid))).toBe(IpfsPinStatus.recursive)
     const found = await target.readBack(pinOf(root.cid), whole)
-    expect(found).toEqual({ blocks: 6, bytes: expect.any(Number), repaired: 0, mended: 0, bad: 0, why: '' })
+    expect(found).toEqual({ blocks: 6, bytes: expect.any(Number), repaired: 0, bad: 0, why: '' })
   })
 
   it('replaces a truncated root and a zeroed leaf although its repository is full', async () => {

@@ -106,7 +106,7 @@ describe('repair in a real Kubo', skipFor(missing), () => {
     const { daemon, check, repair, call } = shared
     const data = Buffer.from(`hashed with ${hash} ${length}`)
     const cid: string = JSON.parse(await call(`block/put?pin=true&mhtype=${hash}&mhlen=${length}`, data)).Key
-    expect(await check(cid)).toEqual({ blocks: 1, bytes: data.length, repaired: 0, mended: 0, bad: 0, why: '' })
+    expect(await check(cid)).toEqual({ blocks: 1, bytes: data.length, repaired: 0, bad: 0, why: '' })
     await daemon.damage(cid)
     expect(await check(cid)).toMatchObject({ bad: 1 })
     expect(await repair(cid, copiesFrom([{ cid, data }]))).toMatchObject({ repaired: 1, bad: 0 })
@@ -129,7 +129,6 @@ describe('repair in a real Kubo', skipFor(missing), () => {
       blocks: 2,
       bytes: expect.any(Number),
       repaired: 0,
-      mended: 0,
       bad: 0,
       why: '',
     })

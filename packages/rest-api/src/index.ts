@@ -13,7 +13,6 @@
  * ```
  */
 
-export * from './deprecated.ts'
 export { type RestApiConfig, restApiConfig } from './http/config.ts'
 export { errorStatus } from './http/error-status.ts'
 export { lenientPaths, type RequestRecord } from './http/fastify-handler.ts'

@@ -50,7 +50,7 @@ describe('an endless request body does not block the response', () => {
       await eventually(() => response.includes('\r\n\r\n'), { intervalMs: 5 })
       // Lists, and routes that change the cluster, read the body to detect options that belong in the query. They therefore
       // reject a body that is too long. `bulk` limits each line instead, and reports the line without waiting for its end.
-      const isList = route.isList || ['stream', 'events', 'text'].includes(route.answer.kind)
+      const isList = route.isStrict || ['stream', 'events', 'text'].includes(route.answer.kind)
       const rejectsBody = name !== 'bulk' && (route.method !== 'GET' || name.startsWith('plan') || isList)
       expect(response).toMatch(rejectsBody ? /^HTTP\/1.1 40[01] / : /^HTTP\/1.1 20[04] /)
       if (name === 'bulk')

@@ -132,7 +132,6 @@ export const PEER_CHECK: PeerCheck = {
 export const OVERVIEW: ClusterOverview = {
   pins: 2 ** 40,
   replicas: { underReplicated: 3, unavailable: 1 },
-  scarcePins: 3,
   usableBytes: 2n ** 60n + 1n,
   peers: [
     {
@@ -182,7 +181,7 @@ export const busyCluster = async (): Promise<BusyCluster> => {
   if (pin === undefined) throw new Error('the mock has lost its pin')
   api.pinset.set(CID, { ...pin, size: 2 ** 50 })
   api.replicas.set(CID, { confirmed: 1, required: 2 })
-  api.readiness = { ...api.readiness, replicas: { underReplicated: 3, unavailable: 1 }, scarcePins: 3 }
+  api.readiness = { ...api.readiness, replicas: { underReplicated: 3, unavailable: 1 } }
   const status = (await api.status(CID)).peerMap.get(OTHER)
   if (status !== undefined)
     api.statuses.set(CID, new Map([[OTHER, { ...status, status: TrackerStatus.pinError, error: 'e' }]]))

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { PinType, pinOf, pinReader } from '@cluster/interface'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { createClient, createRestClient } from '../src/client/index.ts'
+import { createClient } from '../src/client/index.ts'
 import { BLOCKED, busyCluster, CID, OTHER, OVERVIEW, PEER_CHECK, PROGRESS } from './busy-cluster.ts'
 import { rawRequest } from './raw-request.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
@@ -50,14 +50,13 @@ test('the blockers of a removal, a drain or a rebalance reach the client', async
 test('under-replicated pins do not make a peer unready', async () => {
   const res = await rawRequest((await startServer(await busyCluster())).port, { path: '/health/ready' })
   expect(res.status).toBe(200)
-  expect(JSON.parse(res.body)).toMatchObject({ replicas: { under_replicated: 3, unavailable: 1 }, scarce_pins: 3 })
+  expect(JSON.parse(res.body)).toMatchObject({ replicas: { under_replicated: 3, unavailable: 1 } })
 })
 
 test.each([
   ['under-replicated=true', [CID, LOST]],
-  ['scarce=true', [CID, LOST]],
   ['unavailable=true', [LOST]],
-  ['unavailable=true&scarce=true', [LOST]],
+  ['unavailable=true&under-replicated=true', [LOST]],
   [`under-replicated=true&limit=1&cursor=${CID}`, [LOST]],
 ])('GET /pins?%s selects by replicas', async (query, cids) => {
   const api = await busyCluster()
@@ -66,11 +65,6 @@ test.each([
   const { body } = await rawRequest((await startServer(api)).port, { path: `/pins?${query}` })
   const lines = body.trim().split('\n')
   expect(lines.map((line) => JSON.parse(line).cid)).toEqual(cids)
-})
-
-test.each(['isUnderReplicated', 'isUnavailable'])('%s is sent so that an older peer does not list all', async (key) => {
-  const client = createRestClient({ transport: ({ path }) => Promise.reject(new Error(path)) })
-  await expect(Array.fromAsync(client.statusAll(0, { [key]: true }))).rejects.toThrow('scarce=true')
 })
 
 test('a pin with its size can be sent back and imported', async () => {

@@ -28,7 +28,7 @@ const TABLE: readonly (readonly [string, number, ...string[]])[] = [
   ['GET /pins?local=true&filter=error', 204, 'statusAll 14 true'],
   ['GET /pins?local=1&filter=pinned,%20queued', 204, 'statusAll 1552 false'],
   [`GET /pins?cids=${CID},${CID_V1}&filter=nonsense`, 200, `status ${CID} false`, `status ${CID_V1} false`],
-  ['GET /pins?scarce=true&filter=error', 204, 'pins 30'],
+  ['GET /pins?under-replicated=true&filter=error', 204, 'pins 30'],
   [`GET /pins/${CID}`, 200, `status ${CID} false`],
   [`GET /pins/${CID}?local=true`, 200, `status ${CID} true`],
   // The same CID in upper-case base32. The cluster only sees the canonical form.
@@ -259,7 +259,7 @@ test('the peer status only has diverged peers and under-replicated pins if there
   const { port } = await startServer(api)
   const client = createClient({ host: `127.0.0.1:${port}` })
   expect((await rawRequest(port, { path: '/health/ready' })).body).not.toContain('differs')
-  api.readiness = { ...api.readiness, differsFrom: [{ peer: OTHER_PEER, index: 12 }], scarcePins: 3 }
+  api.readiness = { ...api.readiness, differsFrom: [{ peer: OTHER_PEER, index: 12 }] }
   const response = await rawRequest(port, { path: '/health/ready' })
   expect(JSON.parse(response.body).differs_from).toEqual([{ peer: OTHER_PEER, index: 12 }])
   checkDocumented('ready', response)

@@ -29,6 +29,15 @@ test('reports the result of each peer, with all fields', async () => {
   ])
 })
 
+test('an unknown parameter is refused, so that no sample passes for a full check', async () => {
+  const api = Object.assign(fakeApi(), { verify: () => ReadableStream.from([[CHECK]]) })
+  const { status, body } = await rawRequest((await startServer(api)).port, {
+    method: 'POST',
+    path: '/verify?whole=true',
+  })
+  expect([status, body]).toEqual([400, expect.stringContaining('unknown parameter whole')])
+})
+
 test('fails if the cluster does not support verification', async () => {
   const { port } = await startServer(fakeApi())
   const { status, body } = await rawRequest(port, { method: 'POST', path: '/verify' })

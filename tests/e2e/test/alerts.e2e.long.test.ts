@@ -8,9 +8,9 @@ import { freePorts } from '../src/ports.ts'
 import { NEEDS_PROMETHEUS, promtool, RULES_FILE, startPrometheus } from '../src/prometheus.ts'
 
 const SLOW_MS = 30_000
-/** Released names that break Prometheus' naming rules: those of Go, of prom-client, and one deprecated counter. */
+/** Released names that break Prometheus' naming rules: those of Go and of prom-client. */
 const RELEASED =
-  /^(ipfscluster_(blocks_(put|put_errors|added|added_size)|pins_pin_add(_errors)?|raft_elections)|nodejs_active_\w+_total) /
+  /^(ipfscluster_(blocks_(put|put_errors|added|added_size)|pins_pin_add(_errors)?)|nodejs_active_\w+_total) /
 
 async function issueCertificate(folder: string, days: number) {
   const [cert, key] = [join(folder, 'cert.pem'), join(folder, 'key.pem')]

@@ -123,7 +123,7 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
       expect((await api.status(cid)).peerMap.get(own.id)?.status).toBe(TrackerStatus.unpinned),
     )
     await page.getByLabel('Read every block').check()
-    await Promise.all([page.waitForRequest(/verify\?whole=true/), press('Verify')])
+    await Promise.all([page.waitForRequest(/verify\?full=true/), press('Verify')])
     await see('No fault was found on 3 peers.')
     await see(`${PINS} pins, ${PINS} blocks read`)
     await collectGarbage()

@@ -25,7 +25,6 @@ export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands']
   'peers:drain': async () => (await import('./peers/drain.ts')).PeersDrain,
   'peers:maintenance': async () => (await import('./peers/maintenance.ts')).PeersMaintenance,
   'peers:admin-state': async () => (await import('./peers/admin-state.ts')).PeersAdminState,
-  'peers:upkeep': async () => (await import('./peers/upkeep.ts')).PeersUpkeep,
   add: async () => (await import('./add.ts')).Add,
   ls: async () => (await import('./ls.ts')).Ls,
   diff: async () => (await import('./diff.ts')).Diff,

@@ -63,7 +63,6 @@ fails, it prints the cause, and the exit code is 1.`
     unavailable: Flags.boolean({ description: 'only items without any confirmed replica' }),
     degraded: Flags.boolean({ description: 'only items that have their minimum of replicas, but not their maximum' }),
     misplaced: Flags.boolean({ description: 'only items whose replicas could span more failure domains' }),
-    scarce: Flags.boolean({ description: 'deprecated: use --under-replicated' }),
     ...selectionFlags,
     ...consistentFlag,
     ...addWaitFlags,
@@ -86,7 +85,7 @@ fails, it prints the cause, and the exit code is 1.`
     const cids = argv.length === 0 ? [] : await resolveCids(session, argv)
     if (flags.wait) for (const cid of cids) await waitUntilPinned(client, cid, flags['wait-timeout'])
     const { local, consistent, unavailable: isUnavailable, degraded: isDegraded, misplaced: isMisplaced } = flags
-    const isUnderReplicated = flags['under-replicated'] || flags.scarce
+    const isUnderReplicated = flags['under-replicated']
     const options = {
       local,
       consistent,
@@ -130,14 +129,12 @@ async function waitUntilPinned(client: RestClient, cid: string, timeoutMs: numbe
  * for a Go peer, which does not report these counts.
  */
 async function warnAboutReplicas(client: RestClient): Promise<void> {
-  const { replicas, scarcePins = 0 } = await client.ready().catch((): Partial<PeerStatus> => ({}))
+  const { replicas } = await client.ready().catch((): Partial<PeerStatus> => ({}))
+  if (replicas === undefined) return
   const warn = (count: number, state: string, flag: string) => {
     const pins = count === 1 ? '1 pin is' : `${count} pins are`
     if (count > 0) process.stderr.write(`${pins} ${state}: see \`ipfs-cluster-ctl status --${flag}\`\n`)
   }
-  // A peer running release 1.0.0 (format 2) reports under-replicated pins only as `scarcePins`. To list them, the user
-  // needs the deprecated `--scarce` filter.
-  if (replicas === undefined) return warn(scarcePins, 'under-replicated', 'scarce')
   warn(replicas.underReplicated, 'under-replicated', 'under-replicated')
   warn(replicas.unavailable, 'unavailable', 'unavailable')
   warn(replicas.degraded ?? 0, 'below the maximum replication factor', 'degraded')

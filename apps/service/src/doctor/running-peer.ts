@@ -97,7 +97,7 @@ function publicOverview(self: string, status: PeerStatus): ClusterOverview {
     .filter((peer) => peer !== self)
     .map((peer) => ({ ...emptyOverview(peer, ''), error: quorum?.down.includes(peer) ? 'it is down' : '' }))
   const peers = [{ ...emptyOverview(self, 'this peer'), status }, ...others]
-  return { pins: 0, scarcePins: 0, peers, ...(replicas && { replicas }) }
+  return { pins: 0, peers, ...(replicas && { replicas }) }
 }
 
 function verdictFindings(overview: ClusterOverview): readonly Finding[] {

@@ -165,7 +165,6 @@ export class PeerMetrics {
       return role === 'leader' ? 0 : leaderContactMs / 1000
     })
     this.#counter('raft_elections_total', 'Leader elections observed by this peer', () => this.#elections)
-    this.#counter('raft_elections', 'Deprecated: use ipfscluster_raft_elections_total', () => this.#elections)
     const status = () => cluster.peerStatus()
     this.#gauge('raft_has_leader', '1 if this peer knows a leader, otherwise 0', () =>
       Number(status().leader !== undefined),

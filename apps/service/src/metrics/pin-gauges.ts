@@ -36,7 +36,6 @@ export function registerPinGauges(registry: Registry, deps: PinGaugeDeps): void 
   })
   gauge('pins_degraded', 'Pins that have their minimum of replicas, but not their maximum', () => replicas()?.degraded)
   gauge('pins_misplaced', 'Pins whose replicas could span more failure domains', () => replicas()?.misplaced)
-  gauge('pins_scarce', 'Deprecated: use ipfscluster_pins_under_replicated', underReplicated)
 
   const pending = perScrape(deps, (options) => countPending(cluster, options))
   const having = (status: TrackerStatus) => derived(pending, (byStatus) => byStatus.get(status) ?? 0)

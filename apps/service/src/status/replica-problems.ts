@@ -6,13 +6,10 @@ export interface ReplicaProblem {
   readonly text: string
 }
 
-/**
- * Returns the numbers of under-replicated and unavailable pins from a peer's status, omitting zeros. Release
- * 1.0.0 (format 2) only reports the under-replicated pins, as `scarcePins`.
- */
-export function replicaProblems({ replicas, scarcePins = 0 }: PeerStatus): readonly ReplicaProblem[] {
+/** Returns the numbers of under-replicated and unavailable pins from a peer's status, omitting zeros. */
+export function replicaProblems({ replicas }: PeerStatus): readonly ReplicaProblem[] {
   const counts = [
-    ['under-replicated', replicas?.underReplicated ?? scarcePins],
+    ['under-replicated', replicas?.underReplicated ?? 0],
     ['unavailable', replicas?.unavailable ?? 0],
   ] as const
   return counts

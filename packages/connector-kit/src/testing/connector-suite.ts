@@ -135,7 +135,7 @@ export const connectorSuite = (
     it('reads all blocks of a pin, or one path from the root to a leaf', async () => {
       const { root, blocks } = await put('read back')
       const bytes = blocks.reduce((sum, { data }) => sum + data.length, 0)
-      const whole = { blocks: 4, bytes, mended: 0, bad: 0, why: '' }
+      const whole = { blocks: 4, bytes, repaired: 0, bad: 0, why: '' }
       expect(await a.readBack?.(recursive(root), { isWhole: true })).toMatchObject(whole)
       expect(await a.readBack?.(recursive(root))).toMatchObject({ blocks: 2, bad: 0 })
       expect(await a.readBack?.(direct(root), { isWhole: true })).toMatchObject({ blocks: 1, bad: 0 })
@@ -145,10 +145,10 @@ export const connectorSuite = (
       const { root, blocks, leaves } = tree('lost leaves')
       await a.blockPut(stream(blocks.filter((block) => !leaves.slice(1).includes(block))))
       const found = await a.readBack?.(recursive(root), { isWhole: true })
-      expect(found).toMatchObject({ blocks: 2, mended: 0, bad: 2, why: expect.stringContaining('is missing') })
+      expect(found).toMatchObject({ blocks: 2, repaired: 0, bad: 2, why: expect.stringContaining('is missing') })
       const copiesOf = copiesFrom(blocks)
-      expect(await a.readBack?.(recursive(root), { isWhole: true, copiesOf })).toMatchObject({ mended: 2, bad: 0 })
-      expect(await a.readBack?.(recursive(root), { isWhole: true })).toMatchObject({ blocks: 4, mended: 0, bad: 0 })
+      expect(await a.readBack?.(recursive(root), { isWhole: true, copiesOf })).toMatchObject({ repaired: 2, bad: 0 })
+      expect(await a.readBack?.(recursive(root), { isWhole: true })).toMatchObject({ blocks: 4, repaired: 0, bad: 0 })
       expect([...(await a.blockGet(leaves[2]?.cid ?? '', { isOffline: true }))]).toEqual([...(leaves[2]?.data ?? [])])
     })
 
@@ -168,8 +168,8 @@ export const connectorSuite = (
         expect(await failure(a.blockGet(cid, { isOffline: true }))).toMatchObject({ code: 'CONTENT_NOT_HERE' })
         expect((await a.readBack?.(recursive(root), { isWhole: true }))?.bad).toBe(1)
         const copiesOf = copiesFrom(blocks)
-        expect(await a.readBack?.(recursive(root), { isWhole: true, copiesOf })).toMatchObject({ mended: 1, bad: 0 })
-        expect(await a.readBack?.(recursive(root), { isWhole: true })).toMatchObject({ blocks: 4, mended: 0, bad: 0 })
+        expect(await a.readBack?.(recursive(root), { isWhole: true, copiesOf })).toMatchObject({ repaired: 1, bad: 0 })
+        expect(await a.readBack?.(recursive(root), { isWhole: true })).toMatchObject({ blocks: 4, repaired: 0, bad: 0 })
       }
       expect(await a.pinLsCid(recursive(root))).toBe(IpfsPinStatus.recursive)
     })

@@ -294,11 +294,6 @@ export class Cluster implements ClusterApi, Startable {
     return this.#deps.adminStates.list()
   }
 
-  /** @deprecated Use `adminStates`. */
-  upkeep(): readonly PeerAdminState[] {
-    return this.adminStates()
-  }
-
   rebalance(options?: { isDryRun?: boolean; perSecond?: number } & ChangeOptions): AsyncIterable<readonly Rebalance[]> {
     return this.#deps.placement.rebalance(options)
   }

@@ -99,7 +99,14 @@ it.each([dagPb.code, 0x90])(
 it.each([{}, { bytes: 100 }])('content that only IPFS can decode is released with the quota %j', async (quota) => {
   const { cluster, ipfs } = await virtualPeer()
   const alice = await account(cluster, 'alice', quota)
-  vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 1, bytes: 1, mended: 0, bad: 0, why: '', notChecked: 'codec' })
+  vi.spyOn(ipfs, 'readBack').mockResolvedValue({
+    blocks: 1,
+    bytes: 1,
+    repaired: 0,
+    bad: 0,
+    why: '',
+    notChecked: 'codec',
+  })
   const admin = cluster.viewOf(ADMIN_ACCOUNT, ALL)
   await reaches(admin, (await admin.requests.set({ cid, name: 'kept' })).id, 'pinned')
   const { id } = await alice.requests.create({ cid })
@@ -137,7 +144,7 @@ it('the root is not read for a quota while it is being repaired', async () => {
   const { cluster, ipfs, internals } = await virtualPeer()
   const alice = await account(cluster, 'alice', { bytes: 100 })
   ipfs.blocks.set(cid, dagPb.encode({ Data: Uint8Array.of(1), Links: [] }))
-  vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 0, bytes: 0, mended: 0, bad: 1, why: 'corrupt' })
+  vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 0, bytes: 0, repaired: 0, bad: 1, why: 'corrupt' })
   await reaches(alice, (await alice.requests.create({ cid })).id, 'failed')
   const answers = await internals.accounts.progress.report([{ cid, mode: 'recursive', size: 'bound' }], {})
   expect(answers).toEqual([{ status: expect.any(String) }])

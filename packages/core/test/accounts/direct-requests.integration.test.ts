@@ -25,7 +25,7 @@ function loseChildren(ipfs: FakeIpfs): void {
   vi.spyOn(ipfs, 'readBack').mockImplementation(async ({ maxDepth }) => ({
     blocks: 1,
     bytes: 1,
-    mended: 0,
+    repaired: 0,
     ...(maxDepth === 0 ? { bad: 0, why: '' } : { bad: 1, why: 'a child is missing' }),
   }))
 }

@@ -60,7 +60,7 @@ it('verify names a version by its named pin', async () => {
   const { cluster, ipfs } = await virtualPeer()
   await cluster.viewOf(ADMIN_ACCOUNT, ALL).requests.set({ cid: a, name: 'photos' }, { keep: 3 })
   const malformed = { why: 'a date is malformed', paths: ['/a.jpg'] }
-  ipfs.readBack = async () => ({ blocks: 1, bytes: 10, mended: 0, bad: 0, why: '', malformed })
+  ipfs.readBack = async () => ({ blocks: 1, bytes: 10, repaired: 0, bad: 0, why: '', malformed })
   await until(async () =>
     expect(await flat(cluster.verify({ isWhole: true }))).toMatchObject([
       { malformed: { examples: [{ cid: a, name: 'photos' }] } },

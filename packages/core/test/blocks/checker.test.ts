@@ -57,7 +57,7 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
   }
   const readBack: IpfsConnector['readBack'] = async ({ cid }, { resumable, isWhole, copiesOf, signal } = {}) => {
     const isBad = disk.bad.has(cid) || (isWhole === true && disk.badLeaf.has(cid))
-    const found = { blocks: 1, bytes: 0, mended: 0, bad: Number(isBad), why: '' }
+    const found = { blocks: 1, bytes: 0, repaired: 0, bad: Number(isBad), why: '' }
     if (copiesOf !== undefined) {
       disk.replaced.push(cid)
       return found

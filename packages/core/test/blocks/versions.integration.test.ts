@@ -104,7 +104,7 @@ describe.each([
       if (options?.isWhole) await unlessAborted(beforeWhole(), options.signal)
       const isSample = !options?.isWhole && pin.maxDepth !== 0
       return (
-        (isSample ? undefined : await readBack?.(pin, options)) ?? { blocks: 0, bytes: 0, mended: 0, bad: 0, why: '' }
+        (isSample ? undefined : await readBack?.(pin, options)) ?? { blocks: 0, bytes: 0, repaired: 0, bad: 0, why: '' }
       )
     }
     return ipfs

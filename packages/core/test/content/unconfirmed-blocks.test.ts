@@ -18,7 +18,7 @@ beforeEach(async () => {
   const { ipfs } = world.first
   for (const [cid, data] of dag.blocks) if (part.includes(cid)) ipfs.blocks.set(cid, data)
   ipfs.stuck.add(dag.cid)
-  vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 2, bytes: 2, mended: 0, bad: 2, why: 'a block is missing' })
+  vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 2, bytes: 2, repaired: 0, bad: 2, why: 'a block is missing' })
 })
 
 async function pinOn(...peers: PeerId[]): Promise<void> {

@@ -119,7 +119,7 @@ describe('comparing the pinset with what IPFS holds', () => {
     const notChecked = 'codec 0x78 is not supported'
     world.peer(1).ipfs.readBack = async ({ cid }) => {
       if (cid === b) throw new Error('too many open files')
-      return { blocks: 1, bytes: 10, mended: 0, bad: 0, why: '', notChecked }
+      return { blocks: 1, bytes: 10, repaired: 0, bad: 0, why: '', notChecked }
     }
     const [first, second] = await verified()
     expect(first).not.toHaveProperty('notChecked')
@@ -134,7 +134,7 @@ describe('comparing the pinset with what IPFS holds', () => {
     await pinned(2)
     const malformed = { why: 'a size is malformed', paths: ['/film'] }
     world.peer(1).ipfs.readBack = async ({ cid }) => {
-      return { blocks: 1, bytes: 10, mended: 0, bad: 0, why: '', ...(cid === a && { malformed }) }
+      return { blocks: 1, bytes: 10, repaired: 0, bad: 0, why: '', ...(cid === a && { malformed }) }
     }
     const [first, second] = await verified()
     expect(first).not.toHaveProperty('malformed')
@@ -162,7 +162,7 @@ describe('comparing the pinset with what IPFS holds', () => {
     ipfs.failingPins.set(a, new Error('pin: proto: invalid field number'))
     ipfs.readBack = async (_pin, { copiesOf } = {}) => {
       if (copiesOf !== undefined) ipfs.failingPins.delete(a)
-      const read = { blocks: 0, bytes: 0, mended: 0, bad: 0, why: '' }
+      const read = { blocks: 0, bytes: 0, repaired: 0, bad: 0, why: '' }
       return ipfs.failingPins.has(a) ? { ...read, bad: 1, hasCorruptBlock: true } : read
     }
     await cluster.pin(pinOf(a))

@@ -104,7 +104,7 @@ describe('the content check of undo', () => {
     const { peers, undo } = await removed()
     peers.ipfs(2).blocks.set(a, Uint8Array.of(1))
     expect((await undo()).map(({ content }) => content)).toEqual([undefined])
-    vi.spyOn(peers.ipfs(2), 'readBack').mockResolvedValue({ blocks: 1, bytes: 1, mended: 0, bad: 1, why: 'missing' })
+    vi.spyOn(peers.ipfs(2), 'readBack').mockResolvedValue({ blocks: 1, bytes: 1, repaired: 0, bad: 1, why: 'missing' })
     expect(await undo()).toMatchObject([{ content: 'gone', contentNote: 'no peer has all of the content' }])
   })
 
@@ -131,7 +131,7 @@ describe('the content check of undo', () => {
     vi.spyOn(peers.ipfs(holder), 'readBack').mockImplementation(async (_, { signal, onProgress } = {}) => {
       for (const blocks of [1, 2])
         await pause(peers.clock, 70_000, signal).then(() => onProgress?.({ blocks, bytes: blocks }))
-      return { blocks: 2, bytes: 2, mended: 0, bad, why: '' }
+      return { blocks: 2, bytes: 2, repaired: 0, bad, why: '' }
     })
     expect(await slowUndo(peers, operation, { isDryRun: true })).toEqual([content])
   })

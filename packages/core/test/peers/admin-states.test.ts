@@ -99,7 +99,7 @@ describe('a peer in maintenance', () => {
     await world.clock.advance(14 * MINUTE)
     expect(held()).toBe(before)
     expect(world.peer(1).cluster.alerts()).toEqual([])
-    expect(world.peer(1).cluster.peerStatus().scarcePins).toBeUndefined()
+    expect(world.peer(1).cluster.peerStatus().replicas?.underReplicated).toBe(0)
     await world.clock.advance(5 * MINUTE)
     expect(held()).toBe(0)
     expect(world.peer(1).cluster.alerts()).not.toEqual([])

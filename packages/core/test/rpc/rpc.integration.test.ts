@@ -108,7 +108,6 @@ const OVERVIEW: ReportedOverview = {
     leaderContactMs: undefined,
     cluster: undefined,
     differsFrom: [{ peer: PEERS[2], index: 4 }],
-    scarcePins: 2,
   },
   work: { queued: 1, pinning: 2, failed: 3, unpinning: 4, oldest: undefined },
   usedBytes: 2n ** 63n,

@@ -264,10 +264,10 @@ export class Connector implements IpfsConnector {
     const { catalog } = this.#world
     const blocks = catalog.blocksUnder(cid, maxDepth)
     const leaf = this.#world.random.int(1, Math.max(1, blocks.length - 1))
-    const result: ReadBack = { blocks: 0, bytes: 0, mended: 0, bad: 0, why: '' }
+    const result: ReadBack = { blocks: 0, bytes: 0, repaired: 0, bad: 0, why: '' }
     for (const [i, block] of blocks.entries()) {
       if (!options.isWhole && i !== 0 && i !== leaf) continue
-      if (!node.isIntact(block.cid) && (await this.#repair(cid, block, options))) result.mended++
+      if (!node.isIntact(block.cid) && (await this.#repair(cid, block, options))) result.repaired++
       if (node.isIntact(block.cid)) {
         result.blocks++
         result.bytes += block.data.length

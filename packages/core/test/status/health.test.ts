@@ -21,14 +21,12 @@ async function expectHealth(index: number, underReplicated: string[], unavailabl
   const { cluster } = world.peer(index)
   const counts = { underReplicated: underReplicated.length, unavailable: unavailable.length }
   expect(cluster.peerStatus().replicas).toMatchObject(counts)
-  expect(cluster.peerStatus().scarcePins).toBe(underReplicated.length || undefined)
   const alerts = cluster.alerts().map(({ name }) => name)
   expect(alerts.includes('too_few_copies')).toBe(underReplicated.length > 0)
   expect(alerts.includes('pins_unavailable')).toBe(unavailable.length > 0)
-  expect(await world.run(cluster.overview())).toMatchObject({ replicas: counts, scarcePins: counts.underReplicated })
+  expect(await world.run(cluster.overview())).toMatchObject({ replicas: counts })
   expect(await world.run(cluster.replicaHealth())).toMatchObject(counts)
   expect(await listed({ isUnderReplicated: true }, index)).toEqual(underReplicated.toSorted(compareCids))
-  expect(await listed({ isScarce: true }, index)).toEqual(underReplicated.toSorted(compareCids))
   expect(await listed({ isUnavailable: true }, index)).toEqual(unavailable.toSorted(compareCids))
   const inList = (await world.run(Array.fromAsync(cluster.statusAll(0)))).flat()
   for (const cid of world.first.state.pins.keys()) {

@@ -45,7 +45,7 @@ export class DagIpfs {
         // Only the root is repaired.
         for await (const copy of copiesOf?.(cid, { signal }) ?? [])
           if (isDataOf(parseCid(cid), copy)) store.stored.set(keyOf(parseCid(cid)), copy)
-        return { blocks: 1, bytes: 1, mended: 0, bad: maxDepth === 0 || store.has(cid) ? 0 : 1, why: '' }
+        return { blocks: 1, bytes: 1, repaired: 0, bad: maxDepth === 0 || store.has(cid) ? 0 : 1, why: '' }
       },
       async pin({ cid }, { isOffline, signal, onProgress } = {}) {
         let bytes = 0

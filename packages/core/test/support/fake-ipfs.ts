@@ -237,13 +237,13 @@ export class FakeIpfs implements IpfsConnector {
     { copiesOf, signal }: ReadBackOptions = {},
   ): Promise<ReadBack> {
     await this.#answer(signal)
-    const read = { blocks: 1, bytes: 10, mended: 0, bad: 0, why: '' }
+    const read = { blocks: 1, bytes: 10, repaired: 0, bad: 0, why: '' }
     if (this.corrupt.has(cid)) return { ...read, bad: 1, why: `block ${cid} is corrupt`, hasCorruptBlock: true }
     if (!this.lost.has(cid)) return read
     for await (const copy of copiesOf?.(cid, { signal: signal ?? new AbortController().signal }) ?? []) {
       if (copy.length === 0) continue
       this.lost.delete(cid)
-      return { ...read, mended: 1 }
+      return { ...read, repaired: 1 }
     }
     return { ...read, blocks: 0, bytes: 0, bad: 1, why: `block ${cid} is missing` }
   }

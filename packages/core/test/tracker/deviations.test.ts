@@ -24,7 +24,7 @@ it('counts a replica as damaged, and not as a failed fetch, if IPFS has lost its
   vi.spyOn(site.ipfs, 'readBack').mockResolvedValue({
     blocks: 2,
     bytes: 2,
-    mended: 0,
+    repaired: 0,
     bad: 1,
     why: 'a leaf is missing',
   })

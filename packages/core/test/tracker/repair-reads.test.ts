@@ -14,7 +14,7 @@ async function damaged() {
     const used: number[] = []
     await reads.run(cid, async (pass) => {
       used.push(passes.includes(pass) ? passes.indexOf(pass) : passes.push(pass) - 1)
-      return { blocks: 0, bytes: 0, mended: 0, bad, why: '' }
+      return { blocks: 0, bytes: 0, repaired: 0, bad, why: '' }
     })
     return used
   }

@@ -44,8 +44,7 @@ const filterIn = (query: URLSearchParams, pins: number): PinFilter => ({
   order: PIN_ORDERS.find((order) => order === query.get('order')) ?? (pins > SORTED_MAX ? 'cid' : 'newest'),
   search: query.get('search') ?? '',
   holder: query.get('peer') ?? '',
-  // Accept `scarce`, the former name of the `under-replicated` filter, because bookmarks may still use it.
-  state: PIN_STATES.find((state) => state === query.get('state')?.replace('scarce', 'under-replicated')) ?? '',
+  state: PIN_STATES.find((state) => state === query.get('state')) ?? '',
 })
 
 const Toolbar = ({ filter, overview, onPin }: { filter: PinFilter; overview: ClusterOverview; onPin: () => void }) => {

@@ -47,8 +47,6 @@ export interface AdminCalls {
   peerMaintenance(peer: PeerId, duration: string, options?: CallOptions): Promise<void>
   /** The peers that are drained, leaving or in maintenance. */
   adminStates(options?: CallOptions): AsyncIterable<PeerAdminState>
-  /** @deprecated Use `adminStates`. */
-  upkeep(options?: CallOptions): AsyncIterable<PeerAdminState>
   /**
    * Moves pins to peers that have few bytes relative to their capacity, and reports progress. The first item describes
    * the planned distribution. Without `perSecond`, a running rebalance keeps its rate.
@@ -84,8 +82,6 @@ export const adminCalls = (exchange: Exchange, calls: RouteCalls) =>
     peerDrain: calls.drain,
     peerUndrain: calls.undrain,
     peerMaintenance: (peer, duration, o) => calls.maintenance(peer, { ...o, duration }),
-    // Uses the deprecated route, because releases before 1.0.0 (format 3) do not serve `GET /peers/admin-state`.
-    adminStates: calls.upkeep,
     rebalanceStop: calls.stopRebalance,
     movesPause: calls.pauseMoves,
     movesResume: calls.resumeMoves,

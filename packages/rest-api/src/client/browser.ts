@@ -14,7 +14,3 @@ export const createClient = (options: BrowserClientOptions = {}): RestClient => 
   rejectUnknown('client', options, CLIENT_OPTIONS)
   return createRestClient({ ...options, transport: options.transport ?? createFetchTransport() })
 }
-export type {
-  /** @deprecated Use `TransportResponse`. */
-  TransportResponse as TransportAnswer,
-} from './common.ts'

@@ -15,8 +15,6 @@ export {
   type LocalOptions,
   type PinSelection,
   type RestClient,
-  /** @deprecated Use `RestClient`. */
-  type RestClient as FullRestClient,
   type SelectionOptions,
   type StatusOptions,
   type StatusSelection,

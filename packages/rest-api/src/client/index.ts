@@ -17,7 +17,3 @@ export const createClient = (options: NodeClientOptions = {}): RestClient => {
   const transport = options.transport ?? createNodeTransport(Object.fromEntries(own))
   return clientWith(incrementalUpload, { ...options, transport })
 }
-export type {
-  /** @deprecated Use `TransportResponse`. */
-  TransportResponse as TransportAnswer,
-} from './common.ts'

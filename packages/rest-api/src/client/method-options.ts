@@ -25,7 +25,7 @@ const UPLOAD = ['isIncremental', 'onProgress'] as const
 const BULK = ['isDryRun', 'purges', 'maxRemovals'] as const
 const FILTERS = ['name', 'metadata', 'after', 'before', 'limit', 'cursor'] as const
 const SELECTION = [...FILTERS, 'search', 'holder', 'hidesRecords'] as const
-const CONDITIONS = ['isUnderReplicated', 'isUnavailable', 'isDegraded', 'isMisplaced', 'isScarce'] as const
+const CONDITIONS = ['isUnderReplicated', 'isUnavailable', 'isDegraded', 'isMisplaced'] as const
 
 export const METHOD_OPTIONS = {
   add: [_, PIN_OPTIONS, call(...UPLOAD)],
@@ -76,7 +76,6 @@ export const METHOD_OPTIONS = {
   peerLog: [_, CALL],
   peerConfig: [_, CALL],
   adminStates: [CALL],
-  upkeep: [CALL],
   invite: [call('ttlMs', 'uses', 'addresses')],
   rebalance: [call('isDryRun', 'perSecond')],
   rebalanceStop: [CALL],

@@ -88,17 +88,12 @@ export interface StatusOptions extends ReadOptions, LocalOptions {}
 export interface StatusSelection extends StatusOptions, SelectionOptions {
   /** Only pins with fewer confirmed replicas than required. */
   readonly isUnderReplicated?: boolean
-  /**
-   * Only pins without any confirmed replica. Releases before 1.0.0 (format 3), which lack `replicaHealth`, return all
-   * under-replicated pins instead.
-   */
+  /** Only pins without any confirmed replica. */
   readonly isUnavailable?: boolean
   /** Only pins that have their minimum of replicas, but not their maximum. */
   readonly isDegraded?: boolean
   /** Only pins whose replicas could span more failure domains. */
   readonly isMisplaced?: boolean
-  /** @deprecated Use `isUnderReplicated`. */
-  readonly isScarce?: boolean
 }
 
 /**
@@ -281,22 +276,16 @@ const selectionEntries = (o: SelectionOptions): readonly Entry[] => [
 ]
 const statusEntries = (o: StatusOptions): readonly Entry[] => [['local', o.local || undefined], ...readEntries(o)]
 
-/**
- * Builds the query parameters that filter by replica count. The deprecated `scarce` parameter is sent too, because
- * releases before 1.0.0 (format 3) ignore the others and would list every pin.
- */
 const replicaEntries = ({
   isUnderReplicated,
   isUnavailable,
   isDegraded,
   isMisplaced,
-  isScarce,
 }: StatusSelection): readonly Entry[] => [
   ['under-replicated', isUnderReplicated || undefined],
   ['unavailable', isUnavailable || undefined],
   ['degraded', isDegraded || undefined],
   ['misplaced', isMisplaced || undefined],
-  ['scarce', isUnderReplicated || isUnavailable || isDegraded || isMisplaced || isScarce || undefined],
 ]
 
 const selectionCall = (o: SelectionOptions, entries: readonly Entry[], filters: readonly Entry[] = []) => {

@@ -220,8 +220,6 @@ const schemasOf = (components: Components): Json => {
   inBandError.describe(components)
   components.set('Error', s.shape({ code: s.count, message: s.string }).describe(components))
   components.set('BulkLine', BULK_LINE.describe(components))
-  // Generated clients name their types after the schemas. A copy, since some generators make no type for an alias.
-  components.set('PeerUpkeep', { ...components.get('PeerAdminState'), deprecated: true })
   return Object.fromEntries([...components].sort(([a], [b]) => a.localeCompare(b, 'en')))
 }
 

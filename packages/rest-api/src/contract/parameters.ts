@@ -83,7 +83,6 @@ export const UNDER_REPLICATED = boolean('under-replicated', 'only pins with fewe
 export const UNAVAILABLE = boolean('unavailable', 'only pins without any confirmed replica')
 export const DEGRADED = boolean('degraded', 'only pins that have their minimum of replicas, but not their maximum')
 export const MISPLACED = boolean('misplaced', 'only pins whose replicas could span more failure domains')
-export const SCARCE = boolean('scarce', 'deprecated: use under-replicated')
 
 export const SINCE = integer(
   'since',

@@ -52,8 +52,8 @@ interface RouteDetails {
   readonly bodySchema?: BodySchema
   /** Accepts pin options in the request body, although it has no `body`. */
   readonly hasOptionsInBody?: true
-  /** Its one JSON value is a list. The query is validated as strictly as that of a streamed list. */
-  readonly isList?: true
+  /** Unknown parameters are refused, as by every `GET` that streams. */
+  readonly isStrict?: true
   /** The list can be filtered by `meta-KEY=value`. */
   readonly hasMetadataFilter?: true
   /** The values of `:namespace`, if they are not those of an IPFS path. */

@@ -34,7 +34,7 @@ const ORDER: readonly RouteName[] = [
   'graph', 'alerts', 'bandwidth', 'metrics', 'metricNames', 'token', 'health',
   // These routes are ignored in that decision for any path that Go peers serve.
   'live', 'ready', 'replicaHealth', 'peerCheck', 'explain', 'plan', 'planPath', 'verify', 'verifyCid', 'removal',
-  'drain', 'maintenance', 'peerNames', 'adminStates', 'upkeep', 'rebalance', 'moves', 'pauseMoves', 'limitMoves',
+  'drain', 'maintenance', 'peerNames', 'adminStates', 'rebalance', 'moves', 'pauseMoves', 'limitMoves',
   'repoGcWithProgress', 'logLevels', 'setLogLevels', 'changes', 'file', 'folder', 'overview', 'metricHistory',
   'peerLog', 'peerConfig', 'login', 'logout', 'backup', 'restore', 'bulk', 'history', 'operations', 'undo', 'purge',
   'purgeAll', 'invite', 'invitations', 'whoAmI', 'accounts', 'createAccount', 'account', 'setQuota', 'tokens',

@@ -46,7 +46,7 @@ export const refuseUploadToken = (): never => {
 }
 
 /** Handlers reach these through `dagAs` and `fileToDownload`, `isSiteHost`, and `adminStates`. */
-type Indirect = 'dagAt' | 'gatewaySource' | 'upkeep'
+type Indirect = 'dagAt' | 'gatewaySource'
 
 /**
  * A `ClusterApi` without optional members. Only this class tests what a program's implementation, or an account's view,
@@ -248,7 +248,7 @@ export class CompleteApi implements Omit<Required<ClusterApi>, Indirect> {
     return this.#bound(this.#api.repoGcWithProgress ?? refuse(NO_OPERATION))
   }
   get adminStates() {
-    return this.#bound(this.#api.adminStates ?? this.#api.upkeep ?? refuse(NO_OPERATION))
+    return this.#bound(this.#api.adminStates ?? refuse(NO_OPERATION))
   }
   get bulk() {
     return this.#bound(this.#api.bulk ?? refuseBulk())

@@ -1,8 +1,4 @@
 export { defaultIpfsProxyConfig, type IpfsProxyConfig } from './config.ts'
-export type {
-  /** @deprecated Use `IpfsProxyDeps`. */
-  IpfsProxyDeps as IpfsProxyParts,
-  IpfsProxyDeps,
-} from './handler.ts'
+export type { IpfsProxyDeps } from './handler.ts'
 export { type IpfsProxyPluginOptions, ipfsProxy } from './plugin.ts'
 export { createIpfsProxy, type IpfsProxy } from './proxy.ts'

@@ -9,9 +9,6 @@ const MAINTENANCE_MS = 2 * 3_600_000
 
 /** Handlers for drain, maintenance, moves and garbage collection. */
 export const adminHandlers = (api: CompleteApi, peerOf: (request: RestRequest) => PeerId) => {
-  async function* adminStates() {
-    yield api.adminStates()
-  }
   return {
     drain: (request) => {
       const options = { ...optionsOf(ROUTES.drain, request.query), signal: request.signal, by: request }
@@ -24,8 +21,9 @@ export const adminHandlers = (api: CompleteApi, peerOf: (request: RestRequest) =
     },
     endMaintenance: (request) => api.peerMaintenance(peerOf(request), 0, request.write),
     peerNames: () => api.peerNames(),
-    adminStates,
-    upkeep: adminStates,
+    async *adminStates() {
+      yield api.adminStates()
+    },
     repoGcWithProgress: ({ signal }) => api.repoGcWithProgress({ signal }),
     stopRebalance: (request) => api.rebalanceStop(request.write),
     moves: ({ signal }) => api.moves({ signal }),

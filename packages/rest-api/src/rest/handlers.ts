@@ -273,10 +273,7 @@ export const createHandlers = (
       const cid = cidOf(request)
       return reads.one(request, () => api.explain(cid, { signal: request.signal }))
     },
-    verify: (request) => {
-      const { local, isFull, isWhole } = optionsOf(ROUTES.verify, request.query)
-      return verified({ local, isWhole: isFull || isWhole }, request)
-    },
+    verify: (request) => verified(optionsOf(ROUTES.verify, request.query), request),
     verifyCid: (request) => verified({ ...isLocal(request), cid: cidOf(request) }, request),
     removal: (request) => {
       const { query, signal } = request

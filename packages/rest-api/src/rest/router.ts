@@ -120,15 +120,16 @@ const withFilters = (route: Route, respond: Responder): Responder => {
 /** Wraps the responder of a write or a list, so that request parameters are validated before it runs. */
 const withValidation = (route: Route, respond: Responder, { api }: RouteDeps): Responder => {
   if (route.method === 'GET')
-    return route.isList || STREAMED_LISTS.includes(route.answer.kind) ? withFilters(route, respond) : respond
+    return route.isStrict || STREAMED_LISTS.includes(route.answer.kind) ? withFilters(route, respond) : respond
   const parameters = new WriteParameters(route.query)
+  const checked = route.isStrict ? withFilters(route, respond) : respond
   const ignoresBody = route.body === undefined && !route.hasOptionsInBody
   return async (request, reply) => {
     request.checkQuery(parameters)
     if (api.isDistrusted) request.setHeader('X-Cluster-Untrusted', 'true')
     if (ignoresBody && request.hasBody)
       parameters.rejectInBody(new TextDecoder().decode(await request.body(BODY_LIMIT)))
-    return respond(request, reply)
+    return checked(request, reply)
   }
 }
 

@@ -11,16 +11,13 @@ import {
   type StatusFilter,
   TrackerStatus,
 } from '@cluster/interface'
-import { DEGRADED, MISPLACED, SCARCE, UNAVAILABLE, UNDER_REPLICATED } from '../contract/parameters.ts'
+import { DEGRADED, MISPLACED, UNAVAILABLE, UNDER_REPLICATED } from '../contract/parameters.ts'
 import type { CompleteApi } from '../http/complete-api.ts'
 import { fewPins } from '../http/few-pins.ts'
 import type { Query } from '../http/query.ts'
 import { type Selection, selected } from './selection.ts'
 
-type ReplicaFilter = Pick<
-  PinListOptions,
-  'isUnderReplicated' | 'isUnavailable' | 'isDegraded' | 'isMisplaced' | 'isScarce'
->
+type ReplicaFilter = Pick<PinListOptions, 'isUnderReplicated' | 'isUnavailable' | 'isDegraded' | 'isMisplaced'>
 
 /** Returns undefined if the query does not filter by replicas. */
 export function replicaFilterOf(query: Query): ReplicaFilter | undefined {
@@ -33,9 +30,7 @@ export function replicaFilterOf(query: Query): ReplicaFilter | undefined {
   if (query.get(UNAVAILABLE.name) === 'true') return { isUnavailable: true }
   if (query.get(DEGRADED.name) === 'true') return { isDegraded: true }
   if (query.get(MISPLACED.name) === 'true') return { isMisplaced: true }
-  const isWanted = [UNDER_REPLICATED, SCARCE].some(({ name }) => query.get(name) === 'true')
-  // Set the deprecated `isScarce` too, because other implementations of ClusterApi may not know `isUnderReplicated`.
-  return isWanted ? { isUnderReplicated: true, isScarce: true } : undefined
+  return names.includes(UNDER_REPLICATED.name) ? { isUnderReplicated: true } : undefined
 }
 
 export interface StatusRequest extends AbortOptions {

@@ -45,7 +45,6 @@ const status = z.object({
     .exactOptional(),
   differsFrom: z.array(z.object({ peer: z.string(), index: count })).exactOptional(),
   diverged: z.object({ index: count, majority: z.array(z.string()), file: z.string().optional() }).exactOptional(),
-  scarcePins: count.exactOptional(),
   replicas: z
     .object({
       underReplicated: count,

@@ -81,12 +81,11 @@ export class Overview {
     const peers = facts.filter(({ peer }) => peer !== self || members.includes(self))
     const isBlocked = allocationError !== undefined && settings.replicationFactorMin > 0
     const usableBytes = isBlocked ? 0n : this.#usableBytes(peers)
-    const { replicas, scarcePins = 0 } = status
+    const { replicas } = status
     const refusesSaves = await this.#refusesSaves(peers)
     return {
       pins: state.count,
       ...(replicas && { replicas }),
-      scarcePins,
       ...(usableBytes !== undefined && { usableBytes }),
       peers: peers.map(({ settings: _, following: __, ...overview }) => overview),
       conditions: evaluate({ peers: facts, replicas, allocationError, refusesSaves, stoppedBackups }, clock.now())

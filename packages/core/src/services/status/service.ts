@@ -59,7 +59,6 @@ export class StatusService {
 
   ofPeer(): PeerStatus {
     const replicas = this.health.counts
-    const deprecated = replicas?.underReplicated ? { scarcePins: replicas.underReplicated } : {}
     const status = this.#deps.consensus.status()
     const sync = status.sync && this.isDistrusted && { sync: { ...status.sync, isDistrusted: true } }
     return {
@@ -67,7 +66,6 @@ export class StatusService {
       ...sync,
       ...this.#deps.connectivity.statusOf(status.quorum),
       ...(replicas && { replicas }),
-      ...deprecated,
     }
   }
 

@@ -49,7 +49,7 @@ export function conditionAskedBy(options: PinListOptions): Condition | undefined
   if (options.isUnavailable) return 'unavailable'
   if (options.isDegraded) return 'degraded'
   if (options.isMisplaced) return 'misplaced'
-  return options.isUnderReplicated || options.isScarce ? 'underReplicated' : undefined
+  return options.isUnderReplicated ? 'underReplicated' : undefined
 }
 
 /** What is wrong with a pin's replicas (docs/internals/replication.md#health). */

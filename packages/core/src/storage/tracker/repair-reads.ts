@@ -38,7 +38,7 @@ export class RepairReads {
       const pass = this.#pass()
       const isRecent = this.#passes > damagedAfter
       const found = await read(pass)
-      repaired += found.repaired ?? found.mended
+      repaired += found.repaired
       if (found.bad > 0) this.#damagedAfter.set(cid, this.#passes)
       else if (isRecent) this.forget(cid)
       if (found.bad > 0 || isRecent) return { ...found, repaired }

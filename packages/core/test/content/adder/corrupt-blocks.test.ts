@@ -39,7 +39,7 @@ it.each([
 
 it('a small upload fails if no destination can replace its corrupt block', async () => {
   for (const { fake } of nodes)
-    vi.spyOn(fake, 'readBack').mockResolvedValue({ blocks: 0, bytes: 0, mended: 0, bad: 1, why: 'not overwritten' })
+    vi.spyOn(fake, 'readBack').mockResolvedValue({ blocks: 0, bytes: 0, repaired: 0, bad: 1, why: 'not overwritten' })
   await expect(add()).rejects.toThrow('not overwritten')
 })
 

@@ -460,7 +460,7 @@ describe('a repeated upload', () => {
     for (const { cid, data } of big.blocks) nodes[0].stored.set(keyOf(parseCid(cid)), data)
     const readBack: IpfsConnector['readBack'] = async (_, { onIntact } = {}) => {
       for (const { cid } of big.blocks) onIntact?.(cid)
-      return { blocks: 1, bytes: 1, mended: 0, bad: 0, why: '' }
+      return { blocks: 1, bytes: 1, repaired: 0, bad: 0, why: '' }
     }
     Object.assign(nodes[0].fake, { readBack })
     await world.first.deps.checker.hasAllBlocks({ cid: big.root, maxDepth: -1 }, {})

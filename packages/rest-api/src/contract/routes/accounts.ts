@@ -270,7 +270,7 @@ export const ACCOUNT_ROUTES = {
     'Describe the credentials of the request, with the quota and usage of their account.',
     one(whoAmI),
   ),
-  accounts: route('GET /accounts', 'admin', 'List all accounts.', one(accountList), { isList: true, ...MANAGEMENT }),
+  accounts: route('GET /accounts', 'admin', 'List all accounts.', one(accountList), { isStrict: true, ...MANAGEMENT }),
   account: route('GET /accounts/:account', 'admin', 'Get the quota and usage of an account.', one(account), {
     ...MANAGEMENT,
   }),
@@ -315,7 +315,7 @@ export const ACCOUNT_ROUTES = {
     'any',
     'List the access tokens that the caller may revoke, including expired and revoked ones.',
     one(accessTokenList),
-    { query: [TOKENS_ACCOUNT], isList: true, ...MANAGEMENT },
+    { query: [TOKENS_ACCOUNT], isStrict: true, ...MANAGEMENT },
   ),
   createToken: route(
     'POST /tokens',
@@ -343,7 +343,7 @@ export const ACCOUNT_ROUTES = {
     'read',
     'Search the pin requests of the account or, for an administrator, of all accounts.',
     one(requestPage),
-    { query: REQUEST_QUERY, isList: true, hasMetadataFilter: true },
+    { query: REQUEST_QUERY, isStrict: true, hasMetadataFilter: true },
   ),
   request: route('GET /requests/:id', 'read', 'Get a pin request.', one(pinRequest)),
   removeRequest: route('DELETE /requests/:id', 'unpin', 'Remove a pin request.', one(pinRequest), { query: [GROUP] }),

@@ -270,8 +270,6 @@ export const ADMIN_ROUTES = {
     'List the peers that are drained, leaving or in maintenance.',
     stream(peerAdminState),
   ),
-  /** @deprecated Use `adminStates`. */
-  upkeep: route('GET /peers/upkeep', 'admin', 'Deprecated: use `GET /peers/admin-state`.', stream(peerAdminState)),
   rebalance: route(
     'POST /rebalance',
     'admin',

@@ -124,7 +124,7 @@ export const GATEWAY_ROUTES = {
     'read',
     'List the sites and hosts of the account or, for an administrator, of all accounts.',
     one(siteList),
-    { isList: true },
+    { isStrict: true },
   ),
   shares: route(
     'GET /shares',
@@ -152,7 +152,7 @@ export const GATEWAY_ROUTES = {
     managesAccounts: true,
   }),
   takedowns: route('GET /denylist', 'admin', 'List the blocked paths and the imported denylists.', one(takedownList), {
-    isList: true,
+    isStrict: true,
   }),
   blockPath: route(
     'POST /denylist',

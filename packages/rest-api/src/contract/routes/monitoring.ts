@@ -84,7 +84,6 @@ const peerStatus = s.named('PeerStatus', () =>
       'this peer is out of service: its pinset has diverged from the majority. Its pins are saved in `file`',
     ),
     replicas: latestCounts,
-    scarcePins: s.optional(s.count, { deprecated: true, description: 'use replicas.under_replicated; absent if 0' }),
   }),
 )
 
@@ -160,7 +159,6 @@ const clusterOverview = s.named('Overview', () =>
   s.object<ClusterOverview>({
     pins: s.doc(s.count, 'number of pins in the pinset'),
     replicas: latestCounts,
-    scarcePins: s.doc(s.count, { deprecated: true, description: 'use replicas.under_replicated' }),
     usableBytes: s.optional(
       s.bigint,
       'new content that fits at the default replication factors; absent if the free space is unknown',
@@ -225,7 +223,7 @@ export const MONITORING_ROUTES = {
     'admin',
     'List alerts, which are raised when a peer metric expires.',
     one(alerts),
-    { isList: true },
+    { isStrict: true },
   ),
   bandwidth: route(
     'GET /health/bandwidth',
@@ -234,7 +232,7 @@ export const MONITORING_ROUTES = {
     one(bandwidthByProtocol),
   ),
   metrics: route('GET /monitor/metrics/:name', 'admin', 'Get the latest value of a metric on each peer.', one(metrics)),
-  metricNames: route('GET /monitor/metrics', 'admin', 'List metric names.', one(metricNames), { isList: true }),
+  metricNames: route('GET /monitor/metrics', 'admin', 'List metric names.', one(metricNames), { isStrict: true }),
   metricHistory: route(
     'GET /monitor/history/:name',
     'admin',

@@ -131,7 +131,7 @@ export const PEER_ROUTES = {
     'admin',
     'List the peers that a name or an ID prefix can refer to. Calls no other peer.',
     one(peerNames),
-    { isList: true },
+    { isStrict: true },
   ),
   logLevels: route('GET /log/levels', 'admin', 'Get the log levels of this peer.', one(logLevels)),
   setLogLevels: route(
@@ -172,7 +172,7 @@ export const PEER_ROUTES = {
     'admin',
     'List the invitations of all members, without their tokens.',
     one(invitationList),
-    { isList: true },
+    { isStrict: true },
   ),
   revokeInvitation: route(
     'DELETE /invitations/:id',

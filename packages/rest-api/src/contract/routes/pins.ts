@@ -22,7 +22,6 @@ import {
   option,
   PIN_OPTIONS,
   PIN_TYPE_FILTER,
-  SCARCE,
   SELECTION,
   SINCE,
   SKIP,
@@ -60,25 +59,14 @@ const operationExplanation = s.named('OperationExplanation', () =>
   }),
 )
 
-const outage = s.object({ error: s.string, sinceMs: s.keyed('since', time) })
-
-/**
- * An outage is written under two keys, and read from the deprecated one, which releases before 1.0.0 (format 3) send
- * too.
- */
 const trackerExplanation = s.named('TrackerExplanation', () =>
-  s.convert(
-    s.object<TrackerExplanation & { ipfsUnreachable: TrackerExplanation['ipfsAway'] }>({
-      cid: s.cid,
-      ledger: s.nullable(s.oneOf(['started', 'held']), 'whether the cluster created the pin in this IPFS node'),
-      ipfsUnreachable: s.nullable(outage),
-      ipfsAway: s.nullable(outage, 'deprecated: use ipfs_unreachable'),
-      paused: s.doc(s.boolean, 'pinning is paused for garbage collection'),
-      operation: s.nullable(operationExplanation),
-    }),
-    (tracker: TrackerExplanation) => ({ ...tracker, ipfsUnreachable: tracker.ipfsAway }),
-    ({ ipfsUnreachable: _, ...tracker }): TrackerExplanation => tracker,
-  ),
+  s.object<TrackerExplanation>({
+    cid: s.cid,
+    ledger: s.nullable(s.oneOf(['started', 'held']), 'whether the cluster created the pin in this IPFS node'),
+    ipfsAway: s.keyed('ipfs_unreachable', s.nullable(s.object({ error: s.string, sinceMs: s.keyed('since', time) }))),
+    paused: s.doc(s.boolean, 'pinning is paused for garbage collection'),
+    operation: s.nullable(operationExplanation),
+  }),
 )
 
 const peerExplanation = s.named('PeerExplanation', () =>
@@ -137,8 +125,7 @@ const pinsetCheck = s.named('PinsetCheck', () =>
   }),
 )
 
-const FULL = option.boolean('full', 'isFull', 'read every block of every pin, instead of a random sample')
-const WHOLE = option.boolean('whole', 'isWhole', 'deprecated: use full')
+const FULL = option.boolean('full', 'isWhole', 'read every block of every pin, instead of a random sample')
 
 export const PIN_ROUTES = {
   allocations: route('GET /allocations', 'read', 'List the pinset.', stream(storedPin), {
@@ -149,18 +136,7 @@ export const PIN_ROUTES = {
     query: [CONSISTENT, ...PIN_OPTIONS],
   }),
   statusAll: route('GET /pins', 'read', 'List the status of pins.', stream(globalPinInfo), {
-    query: [
-      LOCAL,
-      STATUS_FILTER,
-      CIDS,
-      UNDER_REPLICATED,
-      UNAVAILABLE,
-      DEGRADED,
-      MISPLACED,
-      SCARCE,
-      ...SELECTION,
-      CONSISTENT,
-    ],
+    query: [LOCAL, STATUS_FILTER, CIDS, UNDER_REPLICATED, UNAVAILABLE, DEGRADED, MISPLACED, ...SELECTION, CONSISTENT],
     hasMetadataFilter: true,
   }),
   status: route('GET /pins/:hash', 'read', 'Get the status of one pin.', one(globalPinInfo), {
@@ -208,7 +184,8 @@ export const PIN_ROUTES = {
     'admin',
     'Verify the IPFS node of each peer against the pinset, and fetch missing or corrupt blocks from other peers.',
     stream(pinsetCheck),
-    { query: [FULL, WHOLE, LOCAL] },
+    // An ignored parameter could turn a full check into a sample, which then reports success.
+    { query: [FULL, LOCAL], isStrict: true },
   ),
   verifyCid: route('POST /verify/:hash', 'admin', 'Verify and repair every block of one pin.', stream(pinsetCheck), {
     query: [LOCAL],
