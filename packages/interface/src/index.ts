@@ -138,6 +138,7 @@ export {
   type NewInvitation,
 } from './invitation.ts'
 export { diagnoseJsonError } from './json-error.ts'
+export { jsonLines } from './json-lines.ts'
 export { isObject } from './json-object.ts'
 export { rejectUnknownPinOptions } from './known-options.ts'
 export { announceListenAddresses, isAmong, selfDialGater } from './listening.ts'

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Readable } from 'node:stream'
 import { writeErrorOf } from '@cluster/connector-kit'
-import { type Clock, ClusterError, formatGoDuration, type Logger } from '@cluster/interface'
+import { type Clock, ClusterError, formatGoDuration, jsonLines, type Logger } from '@cluster/interface'
 import { Deadline, yieldToEventLoop } from '@cluster/runtime'
 import { HttpClient } from '@cluster/runtime/http'
 import * as z from 'zod'
@@ -9,7 +9,6 @@ import { burstsTo, type SendBurst } from './burst.ts'
 import { Circuit } from './circuit.ts'
 import { Pool } from './connections.ts'
 import type { Endpoint } from './endpoint.ts'
-import { JsonLines } from './json-lines.ts'
 import { type KuboResponse, send } from './response.ts'
 import { TransportError } from './transport-error.ts'
 
@@ -161,20 +160,26 @@ export class KuboRpc {
   async *objects<S extends z.ZodType>(schema: S, call: Call): AsyncGenerator<z.output<S>[]> {
     const response = await this.#open(call)
     if (response === undefined) return
-    const lines = new JsonLines()
-    let bytes = 0
     try {
-      for (let chunk = await this.#next(call, response); chunk; chunk = await this.#next(call, response)) {
-        yield lines.push(chunk).map((value) => checked(schema, call, value))
-        bytes += chunk.length
-        if (bytes < YIELD_BYTES) continue
-        bytes = 0
-        await yieldToEventLoop()
-      }
-      yield lines.end().map((value) => checked(schema, call, value))
+      for await (const values of jsonLines(this.#chunks(call, response), JSON.parse))
+        yield values.map((value) => checked(schema, call, value))
       this.#checkEnd(call, response)
+    } catch (cause) {
+      if (!(cause instanceof SyntaxError)) throw cause
+      throw new ClusterError('IPFS_FAILED', { why: `IPFS sent invalid JSON: ${cause.message}` }, { cause })
     } finally {
       response.close()
+    }
+  }
+
+  async *#chunks(call: Call, response: KuboResponse): AsyncGenerator<Buffer> {
+    let bytes = 0
+    for (let chunk = await this.#next(call, response); chunk; chunk = await this.#next(call, response)) {
+      yield chunk
+      bytes += chunk.length
+      if (bytes < YIELD_BYTES) continue
+      bytes = 0
+      await yieldToEventLoop()
     }
   }
 

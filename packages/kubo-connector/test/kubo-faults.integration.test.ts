@@ -300,7 +300,7 @@ describe('a malformed response', () => {
   it('is also an error inside a list', async () => {
     const { fake, kubo } = await open()
     fake.fail('pin/ls', { type: 'answer', status: 200, body: '{"Cid":"bafkqaaa","Type":"recursive"}\nnot json\n' })
-    await expect(Array.fromAsync(kubo.pinLs())).rejects.toThrow('IPFS sent invalid JSON: not json')
+    await expect(Array.fromAsync(kubo.pinLs())).rejects.toThrow(/IPFS sent invalid JSON: .*"not json"/)
     fake.fail('pin/ls', { type: 'answer', status: 200, body: '{"Cid":5}\n' })
     await expect(Array.fromAsync(kubo.pinLs())).rejects.toThrow('unexpected response: {"Cid":5}')
   })

@@ -1,5 +1,5 @@
 import type { StateAge } from '@cluster/interface'
-import { errorText, withToJson } from '@cluster/interface'
+import { errorText, jsonLines, withToJson } from '@cluster/interface'
 import { parseAge } from '../contract/age-headers.ts'
 import type { Codec } from '../contract/codec.ts'
 import { decodeInBandError, NDJSON } from '../contract/in-band-error.ts'
@@ -7,7 +7,6 @@ import { asList, parseJson } from '../contract/json-values.ts'
 import type { Route } from '../contract/route.ts'
 import { ROUTES, type RouteName, type ValueOf } from '../contract/routes.ts'
 import { type Endpoint, endpointText } from './host.ts'
-import { jsonLines } from './lines.ts'
 import { isTransportError, RestError, responseError } from './rest-error.ts'
 import { cutByProxy, foreignError, isCutOff, isEmptySuccess, isThroughProxy } from './reverse-proxy.ts'
 import type { Transport, TransportResponse } from './transport.ts'
@@ -194,7 +193,7 @@ export class Exchange {
     }
     call.onHeaders?.(response.header)
     try {
-      for await (const batch of jsonLines(response.body))
+      for await (const batch of jsonLines(response.body, parseJson))
         for (const json of batch) {
           const error = decodeInBandError(json)
           if (error !== undefined) throw new RestError(error.status, error.message, error.code)

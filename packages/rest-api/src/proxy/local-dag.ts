@@ -1,7 +1,6 @@
 import type { IncomingMessage } from 'node:http'
-import type { CidText } from '@cluster/interface'
-import { jsonLines } from '../client/lines.ts'
-import { asObject } from '../contract/json-values.ts'
+import { type CidText, jsonLines } from '@cluster/interface'
+import { asObject, parseJson } from '../contract/json-values.ts'
 import type { IpfsNode } from './ipfs-node.ts'
 import { askDaemon, textOf } from './pass-through.ts'
 
@@ -16,7 +15,7 @@ export async function readErrorOf(
 ): Promise<string> {
   const response = await askDaemon(node, req, `refs?arg=${cid}&recursive=true&unique=true&offline=true`, signal)
   if (response.statusCode !== 200) return `refs: status ${response.statusCode}: ${(await textOf(response)).trim()}`
-  for await (const refs of jsonLines(response))
+  for await (const refs of jsonLines(response, parseJson))
     for (const { Err } of refs.map((ref) => asObject(ref))) if (Err) return String(Err)
   return streamErrorOf(response)
 }

@@ -1,8 +1,7 @@
 import type { IncomingMessage } from 'node:http'
-import { ClusterError, jsonString, type Pin, pinOf } from '@cluster/interface'
+import { ClusterError, jsonLines, jsonString, type Pin, pinOf } from '@cluster/interface'
 import { uploadFormat } from '../add/upload-format.ts'
-import { jsonLines } from '../client/lines.ts'
-import { asObject, asString } from '../contract/json-values.ts'
+import { asObject, asString, parseJson } from '../contract/json-values.ts'
 import { parseCidText } from '../http/ids.ts'
 import { parseQuery } from '../http/query.ts'
 import { LineWriter } from '../http/stream.ts'
@@ -48,7 +47,7 @@ const pinAll = async (exchange: Exchange, response: IncomingMessage, read: typeo
   const failed = (err: unknown): undefined => void errors.push(err)
   let start = deps.clock.monotonic()
   try {
-    for await (const values of jsonLines(response)) {
+    for await (const values of jsonLines(response, parseJson)) {
       const written: [pin: Pin, line: string][] = []
       for (const { cid, line } of values.map(read)) {
         const pin = await api.pin(pinOf(cid), { ...limit, merges: true }).catch(failed)

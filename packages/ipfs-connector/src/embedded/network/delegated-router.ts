@@ -1,4 +1,5 @@
 import { buffer } from 'node:stream/consumers'
+import { jsonLines } from '@cluster/interface'
 import type { PeerId } from '@libp2p/interface'
 import { base36 } from 'multiformats/bases/base36'
 import type { CID } from 'multiformats/cid'
@@ -70,17 +71,7 @@ async function* listedRecords(chunks: AsyncIterable<Uint8Array>): AsyncGenerator
 }
 
 async function* streamedRecords(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<unknown> {
-  const decoder = new TextDecoder()
-  let line = ''
-  for await (const chunk of chunks) {
-    const [rest, ...starts] = decoder.decode(chunk, { stream: true }).split('\n')
-    line += rest
-    for (const start of starts) {
-      yield jsonOf(line)
-      line = start
-    }
-  }
-  yield jsonOf(line)
+  for await (const records of jsonLines(chunks, jsonOf)) yield* records
 }
 
 function jsonOf(text: string): unknown {
