@@ -89,7 +89,7 @@ it('restore never sends an incomplete backup to the cluster', async () => {
   const { code, stderr } = await run('restore', file)
   expect(code).toBe(1)
   expect(stderr).toBe(
-    `error reading the backup: ${file} is not an intact backup: the last line, which holds the checksum, is missing\n`,
+    `error reading the backup: ${file} is not an intact backup: the last line, which holds the checksum, is missing, or the file is compressed or not UTF-8\n`,
   )
   expect(got.text).toBe('')
   expect((await run('pin', 'import', file)).stdout).toMatch(/^1 read: 1 pinned/m)

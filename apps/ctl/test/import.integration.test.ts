@@ -194,10 +194,10 @@ describe('pin import', () => {
     const errors = stderr.trimEnd().split('\n').sort()
     expect(errors).toEqual([
       `error on line 1, ${A}: not this one`,
-      expect.stringMatching(/^error on line 2: invalid JSON: the input does not start with \{$/),
+      expect.stringMatching(/^error on line 2: the line is not a JSON object/),
       `error on line 3, ${B}: mode: expected the pin mode recursive or direct, got "x"`,
       expect.stringMatching(/^error on line 4, nothing: cid: "nothing": invalid cid: /),
-      expect.stringMatching(/^error on line 5: .*JSON/),
+      expect.stringMatching(/^error on line 5: the object is not closed/),
     ])
   })
 
@@ -207,9 +207,9 @@ describe('pin import', () => {
     [
       'a legacy encoding',
       Buffer.from(`${lineOf(A, { name: 'café' })}\n`, 'latin1'),
-      /^line 1: the text is in a legacy encoding such as Windows-1252: save it as UTF-8\. This is not a list of pins$/,
+      /^line 1: the text is not UTF-8: .*\. This is not a list of pins$/,
     ],
-    ['an archive', gzipSync(lineOf(A)), /^the input is compressed: unpack it first$/],
+    ['an archive', gzipSync(lineOf(A)), /^the input has NUL bytes\. It is compressed/],
     ['another file', 'CLUSTER_SECRET=1\nA=2\n', /^no pins found$/],
     ['JSON of something else', '{"name":"x"}\n', /^line 1: missing cid\. This is not a list of pins$/],
   ])('%s is one error, and nothing is pinned', async (_what, content, why) => {
@@ -233,7 +233,7 @@ describe('pin import', () => {
     const latin = Buffer.from(`${lineOf(A)}\n${lineOf(B, { name: 'café' })}\n`, 'latin1')
     expect(await run(latin)).toMatchObject({
       code: 1,
-      stderr: 'error on line 2: the text is in a legacy encoding such as Windows-1252: save it as UTF-8\n',
+      stderr: expect.stringMatching(/^error on line 2: the text is not UTF-8: .*\n$/),
     })
     expect([...api.pinset.keys()]).toEqual([A])
   })

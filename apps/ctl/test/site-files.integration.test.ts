@@ -139,14 +139,11 @@ it('rules that work on a site get no warning, except for the URL of a CID', () =
 })
 
 it.each<[string, string | Uint8Array, string]>([
-  ['_redirects', '[[redirects]]\nfrom = "/*"\nto = "/index.html"', 'the file is TOML'],
-  ['_headers', '[[headers]]\nfor = "/*"', 'the file is TOML'],
-  ['_redirects', '<!doctype html>\n<p>a</p>', 'the file is HTML'],
-  ['_headers', '{\n "a": 1\n}', 'the file is JSON'],
-  ['_redirects', '../_redirects', 'a symbolic link'],
+  ['_redirects', '../_redirects', 'line 1: '],
+  ['_headers', '[[headers]]', 'line 1: a line must be a path'],
   ['_headers', gzipSync('/*'), 'compressed'],
-  ['_redirects', Buffer.of(0xff, 0xfe, 0, 0, 47, 0, 0, 0), 'UTF-32'],
-  ['_redirects', Buffer.from('/café /b', 'latin1'), 'line 1: the text is in a legacy encoding'],
+  ['_redirects', Buffer.of(0xff, 0xfe, 0, 0, 47, 0, 0, 0), 'the text is not UTF-8'],
+  ['_redirects', Buffer.from('/café /b', 'latin1'), 'line 1: the text is not UTF-8'],
   ['_redirects/rules', '/a /b', '_redirects is a directory'],
   ['_headers.txt', '/*', 'the rules in "_headers.txt" do not apply'],
   ['public/_redirects', '/a /b', 'the rules in "public/_redirects" do not apply'],

@@ -108,7 +108,7 @@ it('an import reports a file that is binary or not an export', async () => {
   const session = stoppedPeer()
   const file = join(session.folder, 'pins')
   for (const [content, why] of [
-    [gzipSync(`{"cid":"${CID}"}`), 'the input is compressed: unpack it first'],
+    [gzipSync(`{"cid":"${CID}"}`), 'the text is not UTF-8: save it in that encoding, or unpack it'],
     [`{"cid":"${CID}","mode":"RECURSIVE"}`, 'mode: expected the pin mode recursive or direct, got "RECURSIVE"'],
   ] as const) {
     writeFileSync(file, content)

@@ -151,7 +151,7 @@ export {
   namesInPath,
   pinToRead,
 } from './name-resolution.ts'
-export { ObjectReader } from './object-reader.ts'
+export { ObjectReader, type ReadObject } from './object-reader.ts'
 export {
   type ClusterOverview,
   type MetricHistory,

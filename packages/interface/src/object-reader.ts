@@ -1,173 +1,216 @@
+import { errorText } from './errors.ts'
 import { diagnoseJsonError } from './json-error.ts'
-import { ObjectScan } from './object-scan.ts'
 import { notUtf8, Utf8Stream } from './text.ts'
 
-const NEWLINE = 10
-/**
- * Bytes allowed between objects: whitespace, the brackets and commas of a JSON array (Go's format before 0.11), and the
- * byte order mark that some editors put at the start of a file.
- */
-const BETWEEN = new Set([9, 10, 13, 32, 44, 91, 93, 0xef, 0xbb, 0xbf])
-/**
- * Matches characters that indicate corrupt input: U+FFFD, which replaces invalid bytes, and NUL, which never occurs in
- * JSON. Most objects contain neither character.
- */
-const SUSPECT = /[\0\ufffd]/
-/** Maximum object size in bytes, far more than any pin needs. */
+const [NEWLINE, RETURN, SPACE, QUOTE, COMMA, COLON] = [10, 13, 32, 34, 44, 58]
+const [OPEN_ARRAY, BACKSLASH, CLOSE_ARRAY, OPEN, CLOSE] = [91, 92, 93, 123, 125]
+/** Besides white space: the punctuation of an array, and the byte order marks of concatenated files. */
+const BETWEEN: ReadonlySet<number> = new Set([COMMA, OPEN_ARRAY, CLOSE_ARRAY, 0xef, 0xbb, 0xbf])
+/** Far more than any pin needs. */
 const OBJECT_MAX = 16 * 1024 * 1024
 /** A parsed value can take 30 times the memory of its text, so the number of values in an object is limited too. */
 const VALUES_MAX = 256 * 1024
-/** Maximum input length for diagnosing a syntax error, since locating it parses the text many times. */
-const DIAGNOSED_MAX = 64 * 1024
+/** Diagnosing a syntax error parses the text many times. */
+const DIAGNOSED_MAX = 1_000
+const UTF8 = new TextDecoder('utf-8', { fatal: true })
+
+/** An object, or why the text at its place is not one. */
+export type ReadObject = {
+  /** The line on which it starts, and its position among the objects that start there. Both count from 1. */
+  readonly line: number
+  readonly position: number
+  /** In bytes of UTF-8. */
+  readonly offset: number
+} & ({ readonly value: Readonly<Record<string, unknown>> } | { readonly error: string })
 
 /**
- * Parses a stream of JSON objects that may have line breaks anywhere. The reader first tries to parse a whole line as
- * one object. If that fails, it scans byte by byte for the end of the object, which is slower. The total time is linear
- * in the size of the input, regardless of the chunk sizes.
+ * Reads a stream of JSON objects, which may be on one line each, joined, indented or in an array. It yields one error
+ * for an invalid object, and goes on with the next. It never holds more than `limit` bytes, and reports a longer object
+ * at once, since that may never end. Each list must be read to its end before the next chunk is pushed.
  */
 export class ObjectReader {
   readonly #input = new Utf8Stream()
-  /** The backing buffer of `#bytes`, with spare capacity for appending. */
-  #store: Buffer = Buffer.alloc(0)
-  #bytes: Buffer = this.#store
-  /** The state of the search for the end of the object that starts at `#at`. It resumes when more bytes arrive. */
-  #scan: ObjectScan | undefined
-  #at = 0
-  /** The offset of `#bytes` in the whole input. */
-  #base = 0
-  #hasLines = true
-  #ended = false
-  /** Number of line breaks before `#at`. */
-  #linesBefore = 0
-
-  /** Set if the input is not text. `next` throws it. */
-  #inputError: unknown
-
+  readonly #limit: number
   readonly #parse: (text: string) => unknown
+  /** The first `#size` bytes are the current piece: an object or, if none starts there, the rest of the line. */
+  #pending = new Uint8Array()
+  #size = 0
+  /** The bytes since the last piece or line break. */
+  #filler = 0
+  /** The bytes before the current chunk. */
+  #offset = 0
+  #line = 1
+  #start = { line: 0, position: 0, offset: 0 }
+  /** The numbers of open objects and arrays in the current piece, and an upper bound on its values. */
+  #objects = 0
+  #arrays = 0
+  #values = 0
+  #inString = false
+  #isEscaped = false
+  /** The last byte outside of strings that is not white space, and whether a line break has followed it. */
+  #previous = 0
+  #hasLineBreak = false
 
-  constructor(parse: (text: string) => unknown = JSON.parse) {
+  constructor({ limit = OBJECT_MAX, parse = JSON.parse }: { limit?: number; parse?: (text: string) => unknown } = {}) {
+    this.#limit = limit
     this.#parse = parse
   }
 
-  /** The line number of the most recently read object, even if it failed to parse. */
-  line = 1
-  offset = 0
-
-  push(chunk: Uint8Array): void {
-    this.#add(() => this.#input.push(chunk))
+  /** Whether the input so far ends with the end of an array. */
+  get endsWithArray(): boolean {
+    return this.#size === 0 && this.#previous === CLOSE_ARRAY
   }
 
-  /** Call this after the last chunk. From then on, an unterminated object is an error. */
-  end(): void {
-    this.#add(() => this.#input.end())
-    this.#ended = true
+  push(chunk: Uint8Array): Generator<ReadObject> {
+    return this.#read(this.#input.push(chunk))
   }
 
-  #add(read: () => Uint8Array): void {
-    let chunk: Uint8Array = new Uint8Array()
+  /** Call this after the last chunk. */
+  *end(): Generator<ReadObject> {
+    yield* this.#read(this.#input.end())
+    yield* this.#endPiece()
+  }
+
+  *#read(chunk: Uint8Array): Generator<ReadObject> {
+    for (let at = 0; at < chunk.length; ) {
+      if (this.#size === 0) at = this.#skipBetween(chunk, at)
+      const whole = this.#size === 0 ? this.#wholeLine(chunk, at) : undefined
+      if (whole !== undefined) {
+        at = whole.end
+        yield whole.object
+        continue
+      }
+      const end = this.#endIn(chunk, at)
+      if (this.#overflows(chunk.subarray(at, end)))
+        yield { ...this.#start, error: `the line exceeds ${this.#limit} bytes` }
+      if (end === undefined) break
+      yield* this.#endPiece()
+      at = end
+    }
+    this.#offset += chunk.length
+  }
+
+  /** Most input has one object per line, which needs no scan. A line this short cannot have too many values. */
+  #wholeLine(chunk: Uint8Array, at: number): { object: ReadObject; end: number } | undefined {
+    const { line, position, offset } = this.#start
+    const end = chunk[at] === OPEN && position === 1 ? chunk.indexOf(NEWLINE, at) : -1
+    if (end < 0 || end - at > Math.min(this.#limit, VALUES_MAX)) return undefined
+    if (chunk[chunk[end - 1] === RETURN ? end - 2 : end - 1] !== CLOSE) return undefined
     try {
-      chunk = read()
-    } catch (err) {
-      this.#inputError = err
-    }
-    let length = this.#bytes.length
-    if (length + chunk.length > this.#store.length) {
-      length -= this.#at
-      // Double the size of the buffer, so that the total copying time stays linear when an object spans many chunks.
-      this.#store = Buffer.allocUnsafe(2 * length + chunk.length)
-      this.#bytes.copy(this.#store, 0, this.#at)
-      this.#base += this.#at
-      this.#at = 0
-    }
-    this.#store.set(chunk, length)
-    this.#bytes = this.#store.subarray(0, length + chunk.length)
-  }
-
-  /**
-   * Returns the next object, or undefined if more bytes are needed. Throws on invalid JSON; the next call then resumes
-   * after that line.
-   */
-  next(): unknown {
-    const inputError = this.#inputError
-    this.#inputError = undefined
-    if (inputError !== undefined) throw inputError
-    this.#skipBetween()
-    this.line = this.#linesBefore + 1
-    this.offset = this.#base + this.#at
-    return this.#at === this.#bytes.length ? undefined : (this.#readLine() ?? this.#readObject())
-  }
-
-  #skipBetween(): void {
-    for (let byte = this.#bytes[this.#at]; byte !== undefined && BETWEEN.has(byte); byte = this.#bytes[++this.#at]) {
-      if (byte === NEWLINE) this.#linesBefore++
-    }
-  }
-
-  #readLine(): unknown {
-    const end = this.#hasLines && this.#scan === undefined ? this.#bytes.indexOf(NEWLINE, this.#at) : -1
-    // Parse a whole line at once only if it has at most `VALUES_MAX` bytes. A line that short cannot exceed the limit
-    // on the number of values.
-    if (end < 0 || end - this.#at > VALUES_MAX) return undefined
-    try {
-      const value = this.#parse(this.#text(end))
-      if (value === null) return undefined
-      this.#at = end
-      return value
+      return { object: { line, position, offset, value: this.#objectOf(UTF8.decode(chunk.subarray(at, end))) }, end }
     } catch {
+      // The line may have several objects. Otherwise the scan finds the same error.
       return undefined
     }
   }
 
-  #readObject(): unknown {
-    const length = this.#bytes.length - this.#at
-    this.#scan ??= new ObjectScan()
-    const stop = this.#scan.resume(this.#bytes, this.#at)
-    if (stop === undefined && !this.#ended && length <= OBJECT_MAX) return undefined
-    const { values } = this.#scan
-    this.#scan = undefined
-    try {
-      if (stop === undefined && length > OBJECT_MAX) throw new RangeError(`object is larger than ${OBJECT_MAX} bytes`)
-      if (values > VALUES_MAX) throw new RangeError(`object has more than ${VALUES_MAX} keys and values`)
-      return parsed(this.#text(stop?.at ?? this.#bytes.length))
-    } finally {
-      // A truncated object has no end. Resume after its first line, since the following lines may be complete objects.
-      this.#goTo(stop?.isEnd ? stop.at : this.#bytes.indexOf(NEWLINE, this.#at))
+  /** Adds to the current piece. Returns true once: when the piece passes the limit. */
+  #overflows(part: Uint8Array): boolean {
+    const before = this.#size
+    this.#size += part.length
+    if (this.#size > this.#limit) return before <= this.#limit
+    if (this.#size > this.#pending.length) {
+      const larger = new Uint8Array(Math.min(2 * this.#size, this.#limit))
+      larger.set(this.#pending)
+      this.#pending = larger
     }
-  }
-
-  /** Moves the read position to `index` and counts the lines skipped. A negative index means the end of `#bytes`. */
-  #goTo(index: number): void {
-    const end = index < 0 ? this.#bytes.length : index
-    for (let at = this.#at; at < end; at++) if (this.#bytes[at] === NEWLINE) this.#linesBefore++
-    this.#at = end
-    this.#hasLines = this.#bytes[end] === NEWLINE
-  }
-
-  #text(end: number): string {
-    const text = this.#bytes.toString('utf8', this.#at, end)
-    if (SUSPECT.test(text)) {
-      if (text.includes('\0')) throw new SyntaxError('the input contains NUL bytes, probably from an interrupted write')
-      if (!isUtf8(this.#bytes.subarray(this.#at, end))) throw notUtf8()
-    }
-    return text
-  }
-}
-
-const parsed = (text: string): unknown => {
-  try {
-    return JSON.parse(text)
-  } catch (err) {
-    if (text.length > DIAGNOSED_MAX) throw err
-    const { mistake } = diagnoseJsonError(text, err)
-    throw mistake === undefined ? err : new SyntaxError(`invalid JSON: ${mistake}`, { cause: err })
-  }
-}
-
-const isUtf8 = (bytes: Uint8Array): boolean => {
-  try {
-    new TextDecoder('utf-8', { fatal: true }).decode(bytes)
-    return true
-  } catch {
+    if (part.length > 0) this.#pending.set(part, before)
     return false
+  }
+
+  *#endPiece(): Generator<ReadObject> {
+    const size = this.#size
+    this.#size = 0
+    if (size > 0 && size <= this.#limit) yield { ...this.#start, ...this.#parsed(this.#pending.subarray(0, size)) }
+  }
+
+  #parsed(bytes: Uint8Array): { value: Record<string, unknown> } | { error: string } {
+    let text: string
+    try {
+      text = UTF8.decode(bytes)
+    } catch {
+      return { error: notUtf8().message }
+    }
+    if (text.includes('\0')) return { error: 'the input has NUL bytes: a write was interrupted, or it is not UTF-8' }
+    if (bytes[0] !== OPEN) return { error: 'the line is not a JSON object, such as {"cid":"bafy…"}' }
+    if (this.#values > VALUES_MAX) return { error: `the object has more than ${VALUES_MAX} keys and values` }
+    if (this.#objects > 0) {
+      const lines = text.trimEnd().split('\n').length
+      const where = lines > 1 ? ` by line ${this.#start.line + lines - 1}` : ''
+      return { error: `the object is not closed${where}: a quotation mark or a brace is missing` }
+    }
+    try {
+      return { value: this.#objectOf(text) }
+    } catch (err) {
+      const mistake = text.length > DIAGNOSED_MAX ? undefined : diagnoseJsonError(text, err).mistake
+      return { error: `invalid JSON: ${mistake ?? errorText(err).replaceAll(/\s+/g, ' ')}` }
+    }
+  }
+
+  #objectOf(text: string): Record<string, unknown> {
+    // Valid JSON that starts with a brace is an object.
+    return this.#parse(text) as Record<string, unknown>
+  }
+
+  /** Returns the index at which the next piece starts. */
+  #skipBetween(chunk: Uint8Array, from: number): number {
+    for (let at = from; at < chunk.length; at++) {
+      const byte = chunk[at] ?? 0
+      if (byte === NEWLINE) this.#line++
+      const isBlank = byte <= SPACE && byte !== 0
+      if (!isBlank) this.#previous = byte
+      const isFiller = isBlank || (byte !== OPEN && BETWEEN.has(byte))
+      this.#filler = isFiller && byte !== NEWLINE ? this.#filler + 1 : 0
+      if (isFiller && this.#filler <= this.#limit) continue
+      // A line of nothing but filler may never end either, so it becomes a piece that is too long.
+      if (isFiller) this.#size = this.#limit
+      const position = this.#start.line === this.#line ? this.#start.position + 1 : 1
+      this.#start = { line: this.#line, position, offset: this.#offset + at }
+      this.#objects = byte === OPEN ? 1 : 0
+      this.#filler = this.#arrays = this.#values = 0
+      this.#inString = this.#isEscaped = this.#hasLineBreak = false
+      return at
+    }
+    return chunk.length
+  }
+
+  /** Returns the index at which the current piece ends, or undefined if it goes on in the next chunk. */
+  #endIn(chunk: Uint8Array, from: number): number | undefined {
+    // `#skipBetween` has seen the first byte of a piece.
+    for (let at = this.#size === 0 ? from + 1 : from; at < chunk.length; at++) {
+      const byte = chunk[at] ?? 0
+      if (byte === NEWLINE) {
+        if (this.#inString || this.#objects === 0) return at
+        this.#line++
+        this.#hasLineBreak = true
+      } else if (this.#inString) {
+        this.#inString = this.#isEscaped || byte !== QUOTE
+        this.#isEscaped = !this.#isEscaped && byte === BACKSLASH
+      } else if (byte > SPACE && this.#objects > 0) {
+        if (this.#startsNext(byte)) return at
+        if (this.#closes(byte)) return at + 1
+      }
+    }
+    return undefined
+  }
+
+  /** Whether a line starts with an object where the current one cannot have a value. */
+  #startsNext(byte: number): boolean {
+    if (byte !== OPEN || !this.#hasLineBreak) return false
+    const previous = this.#previous
+    return previous !== COLON && previous !== OPEN_ARRAY && (previous !== COMMA || this.#arrays <= 0)
+  }
+
+  /** Takes a byte outside of strings, and returns whether it is the end of the object. */
+  #closes(byte: number): boolean {
+    this.#previous = byte
+    this.#hasLineBreak = false
+    if (byte === COMMA || byte === COLON || byte === OPEN_ARRAY) this.#values++
+    if (byte === QUOTE) this.#inString = true
+    else if (byte === OPEN_ARRAY) this.#arrays++
+    else if (byte === CLOSE_ARRAY) this.#arrays--
+    else if (byte === OPEN) this.#objects++
+    else if (byte === CLOSE) this.#objects--
+    return this.#objects === 0
   }
 }

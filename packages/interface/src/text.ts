@@ -1,55 +1,29 @@
-const LINE_END = 10
-/** Number of leading bytes needed to detect the encoding. */
+/** Number of leading bytes that show the encoding. */
 const START_BYTES = 4
 
-const saveAs = (what: string): SyntaxError => new SyntaxError(`${what}: save it as UTF-8`)
+export const notUtf8 = (): SyntaxError =>
+  new SyntaxError('the text is not UTF-8: save it in that encoding, or unpack it if it is compressed')
 
-/** The error for input in a legacy encoding. The exact encoding cannot be determined from the bytes. */
-export const notUtf8 = (): SyntaxError => saveAs('the text is in a legacy encoding such as Windows-1252')
-
-/**
- * Detects the text encoding. UTF-16 is recognized by the byte order mark that Windows writes, or by a zero in every
- * second byte. Throws on UTF-32, because `TextDecoder` does not support it. Also throws on compressed archives, which
- * would otherwise be mistaken for text in a legacy encoding.
- */
+/** `TextDecoder` does not choose an encoding. UTF-16, which PowerShell writes, has a byte order mark or zero bytes. */
 function encodingOf([a, b, c, d]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if ((a === 0x1f && b === 0x8b) || (a === 0x50 && b === 0x4b && c === 3 && d === 4))
-    throw new SyntaxError('the input is compressed: unpack it first')
-  if ((a === 0xff && b === 0xfe && c === 0 && d === 0) || (a === 0 && b === 0 && c === 0xfe && d === 0xff))
-    throw saveAs('the text is UTF-32')
   if ((a === 0xff && b === 0xfe) || (a !== 0 && b === 0 && c !== 0 && d === 0)) return 'utf-16le'
   if ((a === 0xfe && b === 0xff) || (a === 0 && b !== 0 && c === 0 && d !== 0)) return 'utf-16be'
   return 'utf-8'
 }
 
-/** Decodes a UTF-8 or UTF-16 file. For other encodings, throws a SyntaxError with the line number. */
-export function decodeText(bytes: Uint8Array): string {
-  const encoding = encodingOf(bytes)
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes)
-  } catch {
-    if (encoding !== 'utf-8') throw saveAs(`the text is invalid ${encoding.toUpperCase()}`)
-    const { message } = notUtf8()
-    throw new SyntaxError(`line ${firstInvalidLine(bytes)}: ${message}`)
-  }
-}
-
-/** Like `decodeText`, but decodes invalid bytes as `\ufffd` instead of throwing. */
+/** Decodes UTF-8 or UTF-16. Any other input has `\ufffd` or NUL in the result. */
 export const decodeLossy = (bytes: Uint8Array): string => new TextDecoder(encodingOf(bytes)).decode(bytes)
 
-function firstInvalidLine(bytes: Uint8Array): number {
-  let line = 1
-  for (let from = 0; from < bytes.length; line++) {
-    const end = bytes.indexOf(LINE_END, from)
-    const to = end < 0 ? bytes.length : end
-    try {
-      new TextDecoder('utf-8', { fatal: true }).decode(bytes.subarray(from, to))
-    } catch {
-      return line
-    }
-    from = to + 1
+/** Decodes UTF-8 or UTF-16. For any other input, throws a SyntaxError with the line number. */
+export function decodeText(bytes: Uint8Array): string {
+  try {
+    const text = new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes)
+    if (!text.includes('\0')) return text
+  } catch {
+    // The error has no position.
   }
-  return line
+  const [before = ''] = decodeLossy(bytes).split(/[\0\ufffd]/, 1)
+  throw new SyntaxError(`line ${before.split('\n').length}: ${notUtf8().message}`)
 }
 
 /** Transcodes a chunked stream from UTF-16 to UTF-8. Other input passes through unchanged. */

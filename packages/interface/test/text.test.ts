@@ -1,4 +1,3 @@
-import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeLossy, decodeText, Utf8Stream } from '../src/text.ts'
@@ -20,13 +19,10 @@ describe('decodeText', () => {
   })
 
   it('rejects other encodings with the line and the cause', () => {
-    expect(() => decodeText(Buffer.from('{\n"name": "caf\xe9"\n}', 'latin1'))).toThrow(
-      'line 2: the text is in a legacy encoding such as Windows-1252: save it as UTF-8',
-    )
-    expect(() => decodeText(Buffer.from('fffe00007b000000', 'hex'))).toThrow('the text is UTF-32: save it as UTF-8')
-    for (const archive of [gzipSync(text), Buffer.from('PK\x03\x04'), Buffer.from('PK\x03\x04abc')])
-      expect(() => decodeText(archive)).toThrow('the input is compressed: unpack it first')
-    expect(() => decodeText(Buffer.from('fffe7b007d', 'hex'))).toThrow('the text is invalid UTF-16LE')
+    expect(() => decodeText(Buffer.from('{\n"name": "caf\xe9"\n}', 'latin1'))).toThrow('line 2: the text is not UTF-8')
+    // UTF-32 in both orders, gzip, and half a character of UTF-16.
+    for (const hex of ['fffe00007b000000', '0000feff0000007b', '1f8b0800', 'fffe7b007d'])
+      expect(() => decodeText(Buffer.from(hex, 'hex'))).toThrow('line 1: the text is not UTF-8')
     expect(decodeLossy(Buffer.from('caf\xe9', 'latin1'))).toBe('caf\ufffd')
   })
 })

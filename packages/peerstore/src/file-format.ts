@@ -46,16 +46,6 @@ export function parsePeerAddress(written: string): PeerAddress {
   return { peer: dialablePeerId(peer), address: parsed.toString() }
 }
 
-/** Decodes the file. Returns a `BadLine` if the file is not text. */
-const textOf = (content: string | Uint8Array): string | BadLine => {
-  if (typeof content === 'string') return content
-  try {
-    return decodeLossy(content)
-  } catch (err) {
-    return { line: 1, text: 'the whole file', why: errorText(err) }
-  }
-}
-
 /** A comment runs from `#`, `//` or `;` to the end of the line. The marker must start the line or follow a space. */
 const COMMENT = /(^|\s)(#|\/\/|;).*$/
 /**
@@ -74,8 +64,7 @@ const itemsOf = (line: string): readonly string[] =>
  * are returned in `problems`.
  */
 export function parsePeerstore(content: string | Uint8Array): { addresses: PeerAddress[]; problems: BadLine[] } {
-  const text = textOf(content)
-  if (typeof text !== 'string') return { addresses: [], problems: [text] }
+  const text = typeof content === 'string' ? content : decodeLossy(content)
   const addresses: PeerAddress[] = []
   const problems: BadLine[] = []
   const items = text.split(/\r\n|\r|\n/).flatMap((line, index) => itemsOf(line).map((item) => [index, item] as const))

@@ -54,13 +54,6 @@ describe('reading the peerstore file', () => {
     ])
   })
 
-  it('reports a file that cannot be decoded', () => {
-    expect(parsePeerstore(Buffer.from('fffe00002f000000', 'hex'))).toEqual({
-      addresses: [],
-      problems: [{ line: 1, text: 'the whole file', why: 'the text is UTF-32: save it as UTF-8' }],
-    })
-  })
-
   it('accepts several addresses on a line, and a trailing comment', () => {
     const [a, b] = [`/ip4/10.0.0.1/tcp/9096/p2p/${P1}`, `/ip4/10.0.0.2/tcp/9096/p2p/${P2}`]
     for (const line of [`${a} ${b}`, `${a}, ${b} # both`, `${a}\t${b} // both`, `${a}\u2028${b}\n\0\0\x1a`])

@@ -8,6 +8,7 @@ import {
   ObjectReader,
   ownPinOf,
   type Pin,
+  type ReadObject,
   storedPinJson,
 } from '@cluster/interface'
 import { decodePinRecord, encodePinRecord } from './pin-record.ts'
@@ -50,7 +51,7 @@ const overridden = (pin: Pin, overrides: PinOverrides = {}): Pin =>
  * Throws DATA_DAMAGED with the file, position and cause.
  */
 export class PinTextReader {
-  readonly #objects = new ObjectReader(parsePinLine)
+  readonly #objects = new ObjectReader({ parse: parsePinLine })
   readonly #options: PinTextOptions
 
   constructor(options: PinTextOptions) {
@@ -59,21 +60,21 @@ export class PinTextReader {
 
   /** Parses the next chunk of input, and returns the records of the pins that this chunk completes. */
   read(chunk: Uint8Array): readonly Uint8Array[] {
-    this.#objects.push(chunk)
-    return this.#records()
+    return this.#records(this.#objects.push(chunk))
   }
 
   /** Call this after the last chunk. Returns the remaining records. */
   end(): readonly Uint8Array[] {
-    this.#objects.end()
-    return this.#records()
+    return this.#records(this.#objects.end())
   }
 
-  #records(): readonly Uint8Array[] {
+  #records(objects: Iterable<ReadObject>): readonly Uint8Array[] {
     const { file, overrides, limitsSize, withAccounts } = this.#options
     const records: Uint8Array[] = []
-    try {
-      for (let value = this.#objects.next(); value !== undefined; value = this.#objects.next()) {
+    for (const object of objects) {
+      try {
+        if ('error' in object) throw new SyntaxError(object.error)
+        const { value } = object
         if (backupTrailerOf(value) !== undefined) continue
         if (isAccountLine(value)) {
           if (withAccounts) records.push(Buffer.from(JSON.stringify(value)))
@@ -83,10 +84,10 @@ export class PinTextReader {
         const record = encodePinRecord(pin)
         if (limitsSize) checkSize(pin, record)
         records.push(record)
+      } catch (err) {
+        const { line, offset } = object
+        throw new ClusterError('DATA_DAMAGED', { file, offset, why: `line ${line}: ${errorText(err)}` }, { cause: err })
       }
-    } catch (err) {
-      const { line, offset } = this.#objects
-      throw new ClusterError('DATA_DAMAGED', { file, offset, why: `line ${line}: ${errorText(err)}` }, { cause: err })
     }
     return records
   }

@@ -40,11 +40,11 @@ describe('pins as JSON lines', () => {
   })
 
   const bad: [string, RegExp][] = [
-    ['{"cid":', /line 2: .*JSON/],
+    ['{"cid":', /line 2: the object is not closed/],
     [`{"cid":"${cidOf(2)}",}`, /line 2: invalid JSON: a trailing comma/],
-    ['// older ones', /line 2: invalid JSON: a comment, which JSON does not allow/],
+    ['// older ones', /line 2: the line is not a JSON object/],
     [`{"cid":"${cidOf(2)}","max_depth":NaN}`, /line 2: invalid JSON: NaN, which JSON does not allow/],
-    ['1', /line 2: not an object/],
+    ['1', /line 2: the line is not a JSON object/],
     ['{"name":"x"}', /line 2: missing cid/],
     ['{"cid":"zzz"}', /line 2: cid: "zzz"/],
     [`{"cid":"${cidOf(2)}","nmae":"x"}`, /line 2: unknown key "nmae"/],

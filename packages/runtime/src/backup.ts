@@ -58,19 +58,19 @@ export async function* checked(
 ): AsyncGenerator<Uint8Array, BackupTrailer> {
   const utf8 = new Utf8Stream()
   const sum = new LineSum()
-  const add = (read: () => Uint8Array): void => {
+  const add = (bytes: Uint8Array): void => {
     try {
-      sum.add(read())
+      sum.add(bytes)
     } catch (err) {
       throw new ClusterError('BACKUP_DAMAGED', { file, why: errorText(err) }, { cause: err })
     }
   }
   for await (const chunk of backup) {
     if (chunk.length === 0) continue
-    add(() => utf8.push(chunk))
+    add(utf8.push(chunk))
     yield chunk
   }
-  add(() => utf8.end())
+  add(utf8.end())
   const trailer = trailerIn(sum.lastLine, file)
   if (trailer.sha256 === sum.beforeLastLine()) return trailer
   throw new ClusterError('BACKUP_DAMAGED', { file, why: 'checksum mismatch' })
@@ -133,7 +133,8 @@ function trailerIn(line: string, file: string): BackupTrailer {
   } catch (err) {
     throw new ClusterError('BACKUP_DAMAGED', { file, why: errorText(err) }, { cause: err })
   }
-  throw new ClusterError('BACKUP_DAMAGED', { file, why: 'the last line, which holds the checksum, is missing' })
+  const why = 'the last line, which holds the checksum, is missing, or the file is compressed or not UTF-8'
+  throw new ClusterError('BACKUP_DAMAGED', { file, why })
 }
 
 /** Reads and verifies an entire backup. Throws BACKUP_DAMAGED. */

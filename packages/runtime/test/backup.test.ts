@@ -100,8 +100,8 @@ it('still rejects a re-encoded backup if a line is lost, repeated, split, joined
   )
 })
 
-it('reports that a backup is compressed', async () => {
-  await expect(checkBackup(from([gzipSync(await backupOf([]))]), 'b')).rejects.toThrow('input is compressed: unpack it')
+it('names compression as a reason why a backup cannot be read', async () => {
+  await expect(checkBackup(from([gzipSync(await backupOf([]))]), 'b')).rejects.toThrow('or the file is compressed')
 })
 
 it('rejects an unterminated line after 16 MiB without buffering it', async () => {

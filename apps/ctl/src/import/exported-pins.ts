@@ -1,4 +1,12 @@
-import { backupTrailerOf, errorText, isObject, ObjectReader, type Pin, pinReader } from '@cluster/interface'
+import {
+  backupTrailerOf,
+  errorText,
+  isObject,
+  ObjectReader,
+  type Pin,
+  pinReader,
+  type ReadObject,
+} from '@cluster/interface'
 import { canonicalCid } from '@cluster/interface/forms'
 import { cidArgument } from '../arguments.ts'
 import { peerArgument } from '../peer-arguments.ts'
@@ -54,28 +62,24 @@ export async function* jsonObjects<T>(
   read: (value: unknown) => T,
 ): AsyncGenerator<Read<T>> {
   const reader = new ObjectReader()
-  for await (const chunk of chunks) {
-    reader.push(chunk)
-    yield* objectsIn(reader, read)
-  }
-  reader.end()
-  yield* objectsIn(reader, read)
+  for await (const chunk of chunks) yield* converted(reader.push(chunk), read)
+  yield* converted(reader.end(), read)
 }
 
-function* objectsIn<T>(reader: ObjectReader, read: (value: unknown) => T): Generator<Read<T>> {
-  for (;;) {
-    let value: unknown
-    let next: Read<T>
-    try {
-      value = reader.next()
-      if (value === undefined) return
-      // Skip the trailer (the last line of a backup), which is not a pin.
-      if (backupTrailerOf(value) !== undefined) continue
-      next = { at: `line ${reader.line}`, value: read(value) }
-    } catch (err) {
-      // Collapse whitespace, because the error message quotes the input, which may span several lines.
-      next = { at: `line ${reader.line}`, cid: cidIn(value), why: errorText(err).replaceAll(/\s+/g, ' ') }
+function* converted<T>(objects: Iterable<ReadObject>, read: (value: unknown) => T): Generator<Read<T>> {
+  for (const object of objects) {
+    const at = `line ${object.line}`
+    if ('error' in object) yield { at, cid: undefined, why: object.error }
+    // The trailer (the last line of a backup) is not a pin.
+    else if (backupTrailerOf(object.value) === undefined) {
+      let next: Read<T>
+      try {
+        next = { at, value: read(object.value) }
+      } catch (err) {
+        // The message quotes the input, which may span several lines.
+        next = { at, cid: cidIn(object.value), why: errorText(err).replaceAll(/\s+/g, ' ') }
+      }
+      yield next
     }
-    yield next
   }
 }

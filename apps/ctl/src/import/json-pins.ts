@@ -70,14 +70,7 @@ export async function* jsonPins(
 /** Whether the input must be parsed in one piece, because it is not a sequence of small objects. */
 function isDocument(start: string): boolean {
   if (start.startsWith('[')) return /^\[\s*["[]/.test(start)
-  const reader = new ObjectReader()
-  reader.push(Buffer.from(start))
-  try {
-    return reader.next() === undefined
-  } catch {
-    // Reading it as a sequence reports the same error, with its line.
-    return false
-  }
+  return new ObjectReader().push(Buffer.from(start)).next().done === true
 }
 
 async function* documentIn(chunks: AsyncGenerator<Uint8Array>, maxMiB: number): AsyncGenerator<Read<unknown>> {

@@ -98,7 +98,7 @@ async function* withoutNul(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Ui
   for await (const chunk of chunks) {
     if (chunk.includes(0))
       throw new Error(
-        'the input has NUL bytes. This is not a list of pins, or UTF-16 was appended to it, as by >> in PowerShell: save all of it as UTF-8',
+        'the input has NUL bytes. It is compressed or not UTF-8, or UTF-16 was appended to it, as by >> in PowerShell: save all of it as UTF-8',
       )
     yield chunk
   }

@@ -182,7 +182,7 @@ describe('a file that is not valid JSON', () => {
 
   it('is rejected if it uses a legacy encoding', async () => {
     const text = JSON.stringify(changed({ 'cluster.peername': 'Zürich' }), undefined, 2)
-    expect(await refusal(Buffer.from(text, 'latin1'))).toContain('line 3: the text is in a legacy encoding')
+    expect(await refusal(Buffer.from(text, 'latin1'))).toContain('line 3: the text is not UTF-8')
   })
 
   it('is rejected if it is JSON but not an object', async () => {

@@ -149,7 +149,7 @@ describe('restoring', () => {
     world = await World.start(1)
     const lines = [a, b, c].sort(compareCids).map((cid) => `{"cid":"${cid}"}\n`)
     await expect(restore(world.first, lines.join(''))).rejects.toThrow(
-      'the last line, which holds the checksum, is missing',
+      'the last line, which holds the checksum, is missing, or the file is compressed or not UTF-8',
     )
     expect(await pinsOf(world.first)).toEqual([])
     await expect(restore(world.first, [...lines, ...lines].join(''))).rejects.toMatchObject({ code: 'BAD_REQUEST' })

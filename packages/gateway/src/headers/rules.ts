@@ -96,14 +96,14 @@ export function parseHeaders(bytes: Uint8Array): { rules: HeaderRule[]; problems
     if (indent <= ruleIndent) rule = undefined
     return 'a line must be a path that starts with a slash, "Name: value" or "! Name"'
   }
-  const { lines, count, otherKind } = linesOf(bytes)
+  const { lines, count, notText } = linesOf(bytes)
   const isCut = bytes.length > HEADERS_BYTES_MAX
   for (const { number, text, indent } of lines) {
     const problem = isCut && number === count ? undefined : add(text, indent)
     if (problem !== undefined) problems.push(`line ${number}: ${problem}`)
   }
   if (isCut) problems.push(`line ${count} and all after it: the file exceeds ${HEADERS_BYTES_MAX} bytes`)
-  return { rules, problems: rules.length === 0 && otherKind !== undefined ? [otherKind] : problems }
+  return { rules, problems: rules.length === 0 && notText !== undefined ? [notText] : problems }
 }
 
 /** Combines all rules that match. Returns undefined if the result is too large, since any header may be essential. */

@@ -154,7 +154,7 @@ function ruleOf(words: readonly string[], line: number): { rule?: Rule; warning:
 }
 
 export function parseRedirects(file: Uint8Array | string): Redirects {
-  const { lines, otherKind } = readLines(file)
+  const { lines, notText } = readLines(file)
   if (lines.length > RULES_MAX) return { problem: `it has more than ${RULES_MAX} rules` }
   const rules: Rule[] = []
   const warnings: string[] = []
@@ -167,6 +167,6 @@ export function parseRedirects(file: Uint8Array | string): Redirects {
     if (rule !== undefined) rules.push(rule)
     if (warning !== undefined) warnings.push(`line ${number}: ${warning}`)
   }
-  if (rules.length > 0 || otherKind === undefined) return { rules, problem, warnings }
-  return { rules, problem: problem ?? otherKind, warnings: [otherKind] }
+  if (rules.length > 0 || notText === undefined) return { rules, problem, warnings }
+  return { rules, problem: problem ?? notText, warnings: [notText] }
 }

@@ -3,29 +3,24 @@ import {
   type CidText,
   type Clock,
   ClusterError,
-  diagnoseJsonError,
   errorText,
-  isObject,
   isPathNamespace,
-  notUtf8,
+  ObjectReader,
   PIN_MODES,
   type PinOptions,
   pinOf,
-  Utf8Stream,
+  type ReadObject,
 } from '@cluster/interface'
 import { encodeBulkEnd } from '../contract/bulk-json.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { optionsOfJson } from '../http/parameter-names.ts'
 import type { KnownPeers } from '../http/peer-parameters.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
-import { ObjectSplitter, type Piece } from './object-splitter.ts'
 
 /** Maximum length of an object. It equals the size limit for the body of a request that creates one pin. */
 const OBJECT_MAX = 64 * 1024
 /** How much of an invalid CID or path is repeated in its result. */
 const ECHO_MAX = 1_000
-/** Diagnosing a syntax error parses the text many times. */
-const DIAGNOSED_MAX = 1_000
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
@@ -35,52 +30,13 @@ export interface BodyDeps {
   resolve(path: string): Promise<CidText>
 }
 
-/** Yields the body as UTF-8. Windows PowerShell writes UTF-16. */
-async function* utf8Of(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const text = new Utf8Stream()
-  const converted = (convert: () => Uint8Array): Uint8Array => {
-    try {
-      return convert()
-    } catch (err) {
-      throw badRequest(`the body cannot be read: ${errorText(err)}`)
-    }
-  }
-  for await (const chunk of body) yield converted(() => text.push(chunk))
-  yield converted(() => text.end())
-}
-
 /** Each list must be read to its end before the next one. */
-async function* piecesOf(body: AsyncIterable<Uint8Array>, splitter: ObjectSplitter): AsyncGenerator<Iterable<Piece>> {
-  for await (const chunk of utf8Of(body)) yield splitter.push(chunk)
-  yield splitter.end()
+async function* objectsOf(body: AsyncIterable<Uint8Array>, reader: ObjectReader): AsyncGenerator<Iterable<ReadObject>> {
+  for await (const chunk of body) yield reader.push(chunk)
+  yield reader.end()
 }
 
 type Json = Readonly<Record<string, unknown>>
-
-const UTF8 = new TextDecoder('utf-8', { fatal: true })
-
-function textOf(bytes: Uint8Array): string {
-  try {
-    return UTF8.decode(bytes)
-  } catch {
-    throw notUtf8()
-  }
-}
-
-function jsonOf({ bytes, isCut }: Piece): Json {
-  if (bytes === undefined) throw new TypeError(`the line exceeds ${OBJECT_MAX} bytes`)
-  if (isCut) throw new TypeError('the object is not closed: a quotation mark or a brace is missing')
-  const text = textOf(bytes)
-  let json: unknown
-  try {
-    if (text.startsWith('{')) json = JSON.parse(text)
-  } catch (err) {
-    const mistake = text.length > DIAGNOSED_MAX ? undefined : diagnoseJsonError(text, err).mistake
-    throw new TypeError(`invalid JSON: ${mistake ?? errorText(err)}`)
-  }
-  if (!isObject(json)) throw new TypeError('the line is not a JSON object, such as {"type":"pin","cid":"bafy…"}')
-  return json
-}
 
 /**
  * Reads the options of a pin, and refuses any other key. A pin from `GET /allocations` is a valid line, so the keys in
@@ -129,18 +85,18 @@ async function changeOf({ type, cid, path, ...others }: Json, deps: BodyDeps): P
 
 type Line = BulkLine | { readonly type: 'end'; readonly json: Json }
 
-const placeOf = ({ line, position }: Piece): string =>
+const placeOf = ({ line, position }: ReadObject): string =>
   `${position === 1 ? '' : `object ${position} on `}line ${line} of the body`
 
-async function parseLine(piece: Piece, deps: BodyDeps): Promise<Line> {
-  let json: Json | undefined
+async function parseLine(object: ReadObject, deps: BodyDeps): Promise<Line> {
+  const invalid = (cid: string, why: string): Line => ({ type: 'invalid', cid, error: `${placeOf(object)}: ${why}` })
+  if ('error' in object) return invalid('', object.error)
+  const json = object.value
   try {
-    json = jsonOf(piece)
     return json.type === 'end' ? { type: json.type, json } : await changeOf(json, deps)
   } catch (err) {
-    const written = json?.cid ?? json?.path
-    const cid = typeof written === 'string' ? written.slice(0, ECHO_MAX) : ''
-    return { type: 'invalid', cid, error: `${placeOf(piece)}: ${errorText(err)}` }
+    const written = json.cid ?? json.path
+    return invalid(typeof written === 'string' ? written.slice(0, ECHO_MAX) : '', errorText(err))
   }
 }
 
@@ -153,13 +109,13 @@ function checkEnd({ type: _, changes, ...others }: Json, count: number): void {
 
 /** Reads the body of `POST /bulk`. Throws BAD_REQUEST if the body is incomplete. */
 export async function* bulkLinesOf(body: AsyncIterable<Uint8Array>, deps: BodyDeps): AsyncGenerator<BulkLine> {
-  const splitter = new ObjectSplitter(OBJECT_MAX)
+  const reader = new ObjectReader({ limit: OBJECT_MAX })
   let count = 0
   let hasEnded = false
-  for await (const pieces of piecesOf(body, splitter))
-    for (const piece of pieces) {
-      if (hasEnded) throw badRequest(`${placeOf(piece)} comes after the end line`)
-      const line = await parseLine(piece, deps)
+  for await (const objects of objectsOf(body, reader))
+    for (const object of objects) {
+      if (hasEnded) throw badRequest(`${placeOf(object)} comes after the end line`)
+      const line = await parseLine(object, deps)
       if (line.type === 'end') {
         checkEnd(line.json, count)
         hasEnded = true
@@ -169,6 +125,6 @@ export async function* bulkLinesOf(body: AsyncIterable<Uint8Array>, deps: BodyDe
       }
     }
   if (hasEnded) return
-  const why = splitter.endsWithArray ? 'the array lacks its last item' : 'the body is truncated, or lacks its last line'
+  const why = reader.endsWithArray ? 'the array lacks its last item' : 'the body is truncated, or lacks its last line'
   throw badRequest(`${why}, ${encodeBulkEnd(count)}`)
 }

@@ -1,7 +1,7 @@
 /** Reads the compact denylist format, version 1 (https://specs.ipfs.tech/compact-denylist-format/). */
 
 import { multihashOf } from '@cluster/connector-kit'
-import { type AbortOptions, errorText, isClusterError, isObject } from '@cluster/interface'
+import { type AbortOptions, errorText, isClusterError, isObject, Utf8Stream } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { base58btc } from 'multiformats/bases/base58'
@@ -211,14 +211,10 @@ async function* linesOf(bytes: Bytes): AsyncGenerator<readonly string[]> {
   yield [pending]
 }
 
-/** Decodes UTF-8, or the UTF-16 that Windows writes with a byte order mark. */
 async function* textOf(bytes: Bytes): AsyncGenerator<string> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined
+  const [utf8, decoder] = [new Utf8Stream(), new TextDecoder()]
   for await (const chunk of bytes)
-    for (let at = 0; at < chunk.length; at += SLICE_BYTES) {
-      // Neither byte occurs in UTF-8.
-      decoder ??= new TextDecoder(chunk[0] === 0xff ? 'utf-16le' : chunk[0] === 0xfe ? 'utf-16be' : 'utf-8')
-      yield decoder.decode(chunk.subarray(at, at + SLICE_BYTES), { stream: true })
-    }
-  yield decoder?.decode() ?? ''
+    for (let at = 0; at < chunk.length; at += SLICE_BYTES)
+      yield decoder.decode(utf8.push(chunk.subarray(at, at + SLICE_BYTES)), { stream: true })
+  yield decoder.decode(utf8.end())
 }
