@@ -7,11 +7,10 @@ import { leaderOf, within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { CTL, type Programs } from '../src/command.ts'
 import type { Peer } from '../src/peer.ts'
-import { releaseAt } from '../src/releases.ts'
+import { LAST_RELEASE, releaseAt } from '../src/releases.ts'
 import { inHistory } from '../src/upgrades.ts'
 
-const RELEASE_1_3 = '5d44e1bf'
-const options = inHistory(RELEASE_1_3)
+const options = inHistory(LAST_RELEASE)
 const DAY_MS = 86_400_000
 const CHANGES_MAX = BULK_BYTES / 20
 
@@ -65,7 +64,7 @@ async function backedUp(cluster: TestCluster, old: Programs) {
 const lastNights = ({ nights }: Backup, count: number): number[] => [...nights.keys()].slice(-count)
 
 it('backups of 1.3.0 restore, and go on with their changes alone, in each step of an upgrade', options, async () => {
-  const old = await releaseAt(RELEASE_1_3)
+  const old = await releaseAt(LAST_RELEASE)
   await using cluster = await TestCluster.create()
   const { peers, defaults, counted, all } = await backedUp(cluster, old)
   const leader = await leaderOf(peers)
@@ -116,7 +115,7 @@ it('backups of 1.3.0 restore, and go on with their changes alone, in each step o
 })
 
 it('a first account keeps the way back to 1.3.0 open, and the switch shuts that release out', options, async () => {
-  const old = await releaseAt(RELEASE_1_3)
+  const old = await releaseAt(LAST_RELEASE)
   await using cluster = await TestCluster.create()
   const [founder, joiner] = [await cluster.addPeer({ programs: old }), await cluster.addPeer()]
   const peers = [founder, joiner]

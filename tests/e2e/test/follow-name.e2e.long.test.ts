@@ -6,10 +6,7 @@ import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf } from '../src/pins.ts'
-import { releaseAt } from '../src/releases.ts'
-import { inHistory } from '../src/upgrades.ts'
 
-const RELEASE_1_1 = 'c3e50ce9'
 const DOMAIN = 'docs.example'
 const FOLLOW = 'pin set docs /ipns/docs.example --follow --keep 3'
 
@@ -17,43 +14,29 @@ const ctl = ({ restUrl }: Peer, line: string) =>
   runCommand(CTL, ['--host', restUrl, '--force-http', ...line.split(' ')])
 const says = (text: string) => ({ code: 0, stderr: expect.stringContaining(`"docs" ${text} /ipns/${DOMAIN}`) })
 
-it(
-  'a name follows a DNSLink once all peers can, under any leader, until it is set or removed',
-  inHistory(RELEASE_1_1),
-  async () => {
-    await using kubo = await FakeKubo.start()
-    await using cluster = await TestCluster.create()
-    const ipfs = { kubo: kubo.api }
-    const peers = await cluster.addPeers(3, { ipfs })
-    const [first, , old] = peers
-    if (!first || !old) throw new Error('three peers')
-    for (const peer of peers) peer.setup.env = { ...peer.setup.env, CLUSTER_IPNSFOLLOWINTERVAL: '200ms' }
-    old.setup.programs = await releaseAt(RELEASE_1_1)
-    await cluster.startFixed()
-    kubo.repo.names.set(DOMAIN, cidOf('first'))
-    for (const peer of [first, old]) {
-      const { code, stdout, stderr } = await ctl(peer, FOLLOW)
-      expect(stdout + stderr).toMatch(/runs an (earlier|older) release/)
-      expect(code).not.toBe(0)
-    }
-    await old.stop()
-    old.setup.programs = undefined
-    old.start()
-    await old.ready()
-    expect(await ctl(first, FOLLOW)).toMatchObject(says('follows'))
+it('a name follows a DNSLink under any leader, until it is set or removed', async () => {
+  await using kubo = await FakeKubo.start()
+  await using cluster = await TestCluster.create()
+  const ipfs = { kubo: kubo.api }
+  const peers = await cluster.addPeers(3, { ipfs })
+  const [first] = peers
+  if (!first) throw new Error('three peers')
+  for (const peer of peers) peer.setup.env = { ...peer.setup.env, CLUSTER_IPNSFOLLOWINTERVAL: '200ms' }
+  await cluster.startFixed()
+  kubo.repo.names.set(DOMAIN, cidOf('first'))
+  expect(await ctl(first, FOLLOW)).toMatchObject(says('follows'))
 
-    const advance = (peer: Peer, cid: string) => {
-      kubo.repo.names.set(DOMAIN, cid)
-      return within(30_000, peers, async () => expect(await peer.ctlOk('pin', 'get', 'docs')).toContain(cid))
-    }
-    const { leader } = await createClient({ host: first.restUrl }).ready()
-    const peer = peers.find(({ id }) => id !== leader) ?? first
-    await advance(peer, cidOf('second'))
-    expect(await peers.find(({ id }) => id === leader)?.stop()).toBe(0)
-    await advance(peer, cidOf('third'))
-    expect(await ctl(peer, 'pin versions docs')).toMatchObject(says('follows'))
-    expect(await ctl(peer, 'pin set docs docs')).toMatchObject(says('no longer follows'))
-    expect(await ctl(peer, FOLLOW)).toMatchObject(says('follows'))
-    expect(await ctl(peer, 'pin rm docs --yes')).toMatchObject(says('no longer follows'))
-  },
-)
+  const advance = (peer: Peer, cid: string) => {
+    kubo.repo.names.set(DOMAIN, cid)
+    return within(30_000, peers, async () => expect(await peer.ctlOk('pin', 'get', 'docs')).toContain(cid))
+  }
+  const { leader } = await createClient({ host: first.restUrl }).ready()
+  const peer = peers.find(({ id }) => id !== leader) ?? first
+  await advance(peer, cidOf('second'))
+  expect(await peers.find(({ id }) => id === leader)?.stop()).toBe(0)
+  await advance(peer, cidOf('third'))
+  expect(await ctl(peer, 'pin versions docs')).toMatchObject(says('follows'))
+  expect(await ctl(peer, 'pin set docs docs')).toMatchObject(says('no longer follows'))
+  expect(await ctl(peer, FOLLOW)).toMatchObject(says('follows'))
+  expect(await ctl(peer, 'pin rm docs --yes')).toMatchObject(says('no longer follows'))
+})

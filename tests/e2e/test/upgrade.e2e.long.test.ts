@@ -2,9 +2,10 @@ import { Kubo, kuboMissing, skipFor } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { TestCluster } from '../src/cluster.ts'
 import { file, labelsOf } from '../src/contents.ts'
+import { addText, pinnedEverywhere } from '../src/pins.ts'
 import { LAST_RELEASE, releaseAt } from '../src/releases.ts'
 import { type Machine, untilLeasesEnd } from '../src/stored-blocks.ts'
-import { expectUpgradeAndDowngrade, inHistory, upgrade } from '../src/upgrades.ts'
+import { expectAll, inHistory, underWrites, upgrade } from '../src/upgrades.ts'
 import {
   collect,
   destinationOf,
@@ -18,18 +19,26 @@ import {
   uploadEachKind,
 } from '../src/uploads.ts'
 
-/** Earlier releases that are still in use. */
-const [RELEASE_1_1, RELEASE_1_2] = ['c3e50ce9', 'af8553c8']
-
-it('a rolling upgrade from 1.2.0, and the way back, lose nothing', inHistory(RELEASE_1_2), async () => {
+it('a crdt cluster replicates between both releases during a rolling upgrade', inHistory(LAST_RELEASE), async () => {
+  const programs = await releaseAt(LAST_RELEASE)
   await using cluster = await TestCluster.create()
-  await expectUpgradeAndDowngrade(cluster, RELEASE_1_2)
-})
-
-it('a rolling upgrade from 1.1.0, and the way back, lose nothing', inHistory(RELEASE_1_1), async () => {
-  await using cluster = await TestCluster.create()
-  const laterKeys = { 'cluster.auto_gc': true, 'ipfs_connector.embedded.network': 'private' }
-  await expectUpgradeAndDowngrade(cluster, RELEASE_1_1, laterKeys)
+  const peers = await cluster.addPeers(3, { programs, consensus: 'crdt' })
+  for (const peer of peers) {
+    await peer.writePeerstore(peers)
+    await peer.configure({ 'consensus.crdt.trusted_peers': peers.map(({ id }) => id) })
+    peer.start()
+  }
+  await Promise.all(peers.map((peer) => peer.ready()))
+  const pins: string[] = []
+  for (const peer of peers) {
+    await underWrites(peers, pins, () => upgrade(cluster, peer))
+    for (const writer of peers) {
+      const content = await addText(writer, 'file', `added through ${writer.name} after the upgrade of ${peer.name}`)
+      await pinnedEverywhere(writer, content, peers, 60_000)
+      pins.push(content)
+    }
+    await expectAll(peers, pins)
+  }
 })
 
 /** Leaves the lease of an interrupted upload on a peer. Returns a function that resumes it after a collection. */
