@@ -11,7 +11,7 @@ import { rootCauseOf } from '../src/failure.ts'
 import { parseFactors } from '../src/state/restored-pins.ts'
 import { runRestore } from '../src/state/run-restore.ts'
 import { assertNotCleaned, storedStateOf } from '../src/state/stored-state.ts'
-import { hasNewData, holdsUpgrade, raiseFormat } from '../src/upgrade/format-marker.ts'
+import { hasNewData, raiseFormat } from '../src/upgrade/format-marker.ts'
 import { prepareData } from '../src/upgrade/prepare-data.ts'
 import { upgradeFindings } from '../src/upgrade/run-check.ts'
 import { goldenText } from './config/golden-file.ts'
@@ -137,18 +137,14 @@ describe('data on disk', () => {
     expect(readFileSync(note, 'utf8')).toMatch(/^\{"format":3,/)
   })
 
-  it('from 1.0.0 waits for the command, even through a restore, whereas a new cluster has format 5', async () => {
+  it('that 1.3.0 has held at format 3 gets format 4 from a restore of accounts, and a new cluster format 5', async () => {
     const accounts = ['{"account":{"name":"alice","createdAt":1,"quota":{}}}\n']
-    const { folder, session, restore, peer, check } = stoppedPeer()
-    const holds = async () => holdsUpgrade(raftOf((await peer()).config).folder)
+    const { folder, restore, check } = stoppedPeer()
     await restore([lineOf(A, 'a')])
-    expect(await holds()).toBe(false)
-    writeFileSync(join(folder, 'raft.format'), '{"format":3,"version":"1.0.0"}')
-    await prepareData(await peer(), session.logger)
-    expect(await holds()).toBe(true)
+    writeFileSync(join(folder, 'raft.format'), '{"format":3,"version":"1.3.0","isHeld":true}')
+    expect((await check())?.text).toMatch(/has format 3, written by version 1.3.0: .* as is$/)
     await restore(accounts)
-    expect(await holds()).toBe(true)
-    expect(await check()).toMatchObject({ level: 'PASS', text: expect.stringContaining('finalize-upgrade') })
+    expect((await check())?.text).toMatch(/has format 4, .*finalize-upgrade/)
     const fresh = stoppedPeer()
     await fresh.restore(accounts)
     expect((await fresh.check())?.text).toMatch(/has format 5, .* as is$/)

@@ -20,7 +20,7 @@ import { Inviter, type InvitingPeer } from '../invitations/inviter.ts'
 import { LineLogger } from '../logging.ts'
 import { DaemonFacts } from '../metrics/facts.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
-import { hasNewData, holdsUpgrade, raiseFormat } from '../upgrade/format-marker.ts'
+import { hasNewData, raiseFormat } from '../upgrade/format-marker.ts'
 import { emptyPinsetWarning, type FormerData } from '../upgrade/former-data.ts'
 import { goStoppedAt } from '../upgrade/go-stop.ts'
 import { Apis } from './apis.ts'
@@ -153,7 +153,6 @@ async function startDaemonPeer(
     healthFacts: () => facts.health(),
     requiresCredentials: early.accounts.requiresCredentials,
     onCredentialsRequired: early.requireCredentials,
-    holdsUpgrade: await holdsUpgrade(modeOf(config).folder),
     hasNewData: await hasNewData(modeOf(config).folder),
     onAccountsUpgrade: (format) => raiseFormat(modeOf(config).folder, format),
     onRemoved: ipfs.whenUnneeded,

@@ -2,13 +2,12 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { ACCOUNTS_VERSION, dataFormatFor } from '@cluster/accounts'
-import { lastApplied, RaftFolder } from '@cluster/core'
+import { RaftFolder } from '@cluster/core'
 import { ClusterError } from '@cluster/interface'
 import { makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
 import * as z from 'zod'
 import pjson from '../../package.json' with { type: 'json' }
 import type { ConsensusMode } from '../config/consensus.ts'
-import { accountsMarkerOf } from './accounts-marker.ts'
 
 type Folder = ConsensusMode['folder']
 
@@ -24,13 +23,11 @@ export const currentFormat = (folder: Folder): number => (folder instanceof Raft
  * that version, so that it can be downgraded until then.
  */
 export const LATEST_FORMAT = dataFormatFor(ACCOUNTS_VERSION)
-const ACCOUNTS_V2_FORMAT = dataFormatFor(2)
 
 /** The content of the marker file next to the data directory. */
 const FormatMarker = z.object({
   format: z.int().positive(),
   version: z.string(),
-  isHeld: z.boolean().optional(),
   /** The latest format of the release that created the data. Releases up to 1.3.0 drop this key. */
   createdWith: z.int().optional(),
 })
@@ -69,19 +66,6 @@ export async function rejectNewerData(folder: Folder): Promise<FormatMarker | un
   throw new ClusterError('NEWER_DATA', { folder: folder.path, ...marker, known })
 }
 
-/** Whether the data comes from a release before 1.1.0 (format 4), to which the operator may want to return. */
-export const isHeld = (marker: FormatMarker | undefined): boolean =>
-  marker !== undefined &&
-  marker.format < ACCOUNTS_V2_FORMAT &&
-  (marker.isHeld === true || marker.version === '1.0.0' || marker === OLDEST)
-
-/** Whether a stopped peer's switch to format 4 waits for the operator. A leader may ask before the pinset is open. */
-export async function holdsUpgrade(folder: Folder): Promise<boolean> {
-  const marker = await dataFormatOf(folder)
-  if (!(folder instanceof RaftFolder) || marker === undefined || marker.format >= ACCOUNTS_V2_FORMAT) return false
-  return isHeld(marker) || (existsSync(accountsMarkerOf(folder)) && (await lastApplied(folder.statePath)) > 0)
-}
-
 /** Whether no earlier release of this program has written the data, so that nobody needs to go back to one. */
 export async function hasNewData(folder: Folder): Promise<boolean> {
   const marker = await dataFormatOf(folder)
@@ -100,8 +84,8 @@ export type Marks = Partial<Omit<FormatMarker, 'version'>>
 /** Records in the marker file that this version wrote the data. */
 export async function markData(folder: Folder, marks: Marks = {}): Promise<void> {
   const file = markerFile(folder)
-  const { format = currentFormat(folder), isHeld, createdWith } = marks
-  const marker: FormatMarker = { format, version: pjson.version, isHeld: isHeld || undefined, createdWith }
+  const { format = currentFormat(folder), createdWith } = marks
+  const marker: FormatMarker = { format, version: pjson.version, createdWith }
   const text = JSON.stringify(marker)
   await onDisk(file, async () => {
     await makeFolder(dirname(file))

@@ -6,7 +6,7 @@ import pjson from '../../package.json' with { type: 'json' }
 import { modeOf, type RaftMode } from '../config/consensus.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import { raftLines } from '../state/raft/export.ts'
-import { currentFormat, isHeld, LATEST_FORMAT, markData, rejectNewerData } from './format-marker.ts'
+import { currentFormat, LATEST_FORMAT, markData, rejectNewerData } from './format-marker.ts'
 
 /**
  * If an earlier version wrote the peer's data, backs up the pinset and returns the path of the backup. Call this before
@@ -23,7 +23,7 @@ export async function prepareData(peer: LoadedPeer, logger: Logger): Promise<str
   const isOwnRaft = mode.name === 'raft' && !mode.folder.hasGoData()
   const backup = isOlder && isOwnRaft ? await backUpBeforeUpgrade(peer, mode, logger) : undefined
   const createdWith = marker === undefined && isOwnRaft ? LATEST_FORMAT : marker?.createdWith
-  await markData(folder, { format, isHeld: isOwnRaft && isHeld(marker), createdWith })
+  await markData(folder, { format, createdWith })
   return backup
 }
 

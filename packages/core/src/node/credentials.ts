@@ -3,7 +3,7 @@ import type { PeerAdapters } from './peer-adapters.ts'
 
 /** The policy exists before the other parts, since a starting peer must already answer the members' calls for it. */
 export const credentialPolicyOf = (
-  options: Pick<PeerAdapters, 'requiresCredentials' | 'onCredentialsRequired' | 'onAccountsUpgrade' | 'holdsUpgrade'>,
+  options: Pick<PeerAdapters, 'requiresCredentials' | 'onCredentialsRequired' | 'onAccountsUpgrade'>,
   deps: Pick<CredentialPolicyDeps, 'self' | 'remote' | 'folder' | 'hasNewData' | 'clock'>,
 ): CredentialPolicy =>
   new CredentialPolicy({
@@ -11,5 +11,4 @@ export const credentialPolicyOf = (
     requiresCredentials: options.requiresCredentials,
     onCredentialsRequired: options.onCredentialsRequired,
     onAccountsUpgrade: options.onAccountsUpgrade,
-    holdsUpgrade: options.holdsUpgrade,
   })

@@ -112,11 +112,6 @@ export interface PeerAdapters extends RaftAdapters {
    */
   onAccountsUpgrade?: (format: number) => Promise<void>
   /**
-   * Set this if the data may have to go back to release 1.0.0. The first account then leaves its format as it is, until
-   * `accounts.finalizeUpgrade` is called. A cluster that already has accounts always waits for that call.
-   */
-  holdsUpgrade?: boolean
-  /**
    * Whether no earlier release has written this peer's data. If that holds for all members, the first account brings the
    * latest data format, which otherwise waits for `accounts.finalizeUpgrade`. The default is true if the peer starts
    * without data.

@@ -175,7 +175,6 @@ async function open<Session extends ConsensusSession>(
       prepareAccountsUpgrade: (version) => whileStarting()?.prepareUpgradeOf(self, version),
       node: ipfs.refusesStrangers() ? 'private' : 'public',
       hasNewData: credentials.hasNewData,
-      holdsUpgrade: () => credentials.holdsUpgrade(serving?.cluster.accounts.isEnabled === true),
     }),
     isTrusted: (peer) => served().session.peers.isTrusted(peer),
     beforeCall: (call) =>

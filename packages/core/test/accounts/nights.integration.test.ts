@@ -9,7 +9,7 @@ import { VersionComparer } from '../../src/services/accounts/compare.ts'
 import { AccountStore } from '../../src/services/accounts/store.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
 import { addOptions, file, upload } from '../support/uploads.ts'
-import { account, flat, reaches } from './support.ts'
+import { account, accountAtFormat3, flat, reaches } from './support.ts'
 
 const FILES = 300
 const FOLDER_BYTES = FILES * 2_000
@@ -49,13 +49,14 @@ async function save(view: AccountView, blocks: readonly Block[], sent: Set<strin
 
 const errorsOf = (results: readonly { error: string }[]) => results.flatMap(({ error }) => error || [])
 
-async function start(quota: Quota, options: { holdsUpgrade?: boolean } = {}) {
+async function start(quota: Quota, { isFormat3 = false } = {}) {
   const peer = await LibraryPeer.create()
   const config = { routers: [], bootstrap: [], listen_multiaddress: '/ip4/127.0.0.1/tcp/0' }
   const embedded = () =>
     new EmbeddedConnector({ config: embeddedConfig.parse({ ...config, folder: join(peer.folder, 'ipfs') }) })
   const ipfs = embedded()
-  const { cluster } = await peer.start({ ...options, ipfs })
+  const { cluster } = await peer.start({ ipfs })
+  if (isFormat3) await accountAtFormat3(peer.running, 'first')
   const alice = await account(cluster, 'alice', quota)
   const sent = new Set<string>()
   const [gets, readBacks] = [vi.spyOn(ipfs, 'blockGet'), vi.spyOn(ipfs, 'readBack')]
@@ -99,8 +100,8 @@ it.each([
   ['format 3 without a quota', {}, true],
   ['format 3 with a quota', { bytes: 10 * FOLDER_BYTES }, true],
   ['format 5 with a quota', { bytes: 2 * FOLDER_BYTES }, false],
-])('at %s, a night of an account reads only its changes', async (_, quota, holdsUpgrade) => {
-  const { night } = await start(quota, { holdsUpgrade })
+])('at %s, a night of an account reads only its changes', async (_, quota, isFormat3) => {
+  const { night } = await start(quota, { isFormat3 })
   const { size } = await night(0)
   expect(size).toBeGreaterThan(FOLDER_BYTES + LOG_BYTES)
   for (const n of [1, 2]) {
@@ -111,7 +112,7 @@ it.each([
 })
 
 it('a holder that cannot compare versions, like release 1.3.0, reads all blocks', async () => {
-  const { night } = await start({ bytes: 10 * FOLDER_BYTES }, { holdsUpgrade: true })
+  const { night } = await start({ bytes: 10 * FOLDER_BYTES }, { isFormat3: true })
   const { size } = await night(0)
   using _ = vi.spyOn(VersionComparer.prototype, 'answer').mockResolvedValue({})
   expect(await night(1)).toMatchObject({ size, wholeReads: 1 })
@@ -159,7 +160,7 @@ it('the night after an emptied folder needs room only for its changes', async ()
 })
 
 it('before the switch a refusal names it, and afterwards the stored versions count once', async () => {
-  const { finalize, night, bytes } = await start({ bytes: 3.5 * FOLDER_BYTES }, { holdsUpgrade: true })
+  const { finalize, night, bytes } = await start({ bytes: 3.5 * FOLDER_BYTES }, { isFormat3: true })
   for (const n of [0, 1, 2]) await night(n)
   await expect(night(3)).rejects.toThrow('ipfs-cluster-ctl finalize-upgrade')
   await finalize()
@@ -178,8 +179,8 @@ it.each([
   ['bytes', { bytes: 1.3 * FOLDER_BYTES }, false],
   ['pins', { pins: 4 }, false],
   ['bytes at format 3', { bytes: 4.5 * FOLDER_BYTES }, true],
-])('a rename and its undo need no room in a quota of %s', async (_, quota, holdsUpgrade) => {
-  const { rename, undo, latest, versions, bytes, cids, used } = await withNights(quota, { holdsUpgrade })
+])('a rename and its undo need no room in a quota of %s', async (_, quota, isFormat3) => {
+  const { rename, undo, latest, versions, bytes, cids, used } = await withNights(quota, { isFormat3 })
   expect(await rename('docs', 'papers')).toEqual([])
   expect([await versions('docs'), await versions('papers')]).toEqual([[], cids])
   await eventually(async () => expect(await bytes()).toBe(used))

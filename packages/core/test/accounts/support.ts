@@ -8,7 +8,7 @@ import {
 } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { expect, onTestFinished } from 'vitest'
-import { createPeer, type PeerOptions } from '../../src/index.ts'
+import { createPeer, type Peer, type PeerOptions } from '../../src/index.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 
 export const ROOT = { by: { user: 'root', address: undefined } }
@@ -27,6 +27,11 @@ export async function onePeer(options: Partial<PeerOptions> = {}) {
 export async function account(cluster: Api, name: string, quota: Quota = {}): Promise<AccountView> {
   await cluster.accounts.create(name, quota, ROOT)
   return cluster.viewOf(name, ALL)
+}
+
+/** Commits the first account as release 1.0.0 did, without a switch, so that the cluster stays at data format 3. */
+export async function accountAtFormat3({ session }: Pick<Peer, 'session'>, name: string): Promise<void> {
+  await session.accountLog?.commit([JSON.stringify({ type: 'account', account: { name, createdAt: 1, quota: {} } })])
 }
 
 export const flat = async <T>(chunks: AsyncIterable<readonly T[]> | undefined): Promise<T[]> =>

@@ -4,19 +4,19 @@ import { Tables } from '@cluster/accounts'
 import { eventually } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { LibraryPeer } from '../support/library-peer.ts'
-import { account } from './support.ts'
+import { account, accountAtFormat3 } from './support.ts'
 
 /** A restarted peer with an account of version 1. */
 async function upgraded() {
   const peer = await LibraryPeer.create()
-  await account((await peer.start({ holdsUpgrade: true })).cluster, 'alice')
+  await accountAtFormat3(await peer.start(), 'alice')
   await peer.stop()
   const onAccountsUpgrade = vi.fn(async () => {})
   const { cluster, session } = await peer.start({ onAccountsUpgrade })
   return { cluster, session, onAccountsUpgrade, backup: join(peer.folder, 'raft.before-5.backup') }
 }
 
-it('neither a feature nor a follower of 1.1.0 switches an upgraded cluster, and the error names the command', async () => {
+it('neither a feature nor a request of a member switches an upgraded cluster, and the error names the command', async () => {
   const { cluster, session, onAccountsUpgrade } = await upgraded()
   await account(cluster, 'bob')
   await expect(cluster.accounts.setSuspended('alice', true)).rejects.toThrow('ipfs-cluster-ctl finalize-upgrade')

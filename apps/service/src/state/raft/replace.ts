@@ -7,7 +7,7 @@ import { FileStorage, type Index, type SnapshotMeta } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
 import type { RaftMode } from '../../config/consensus.ts'
 import { markAccounts } from '../../upgrade/accounts-marker.ts'
-import { currentFormat, hasNewData, holdsUpgrade, LATEST_FORMAT, raiseFormat } from '../../upgrade/format-marker.ts'
+import { currentFormat, hasNewData, LATEST_FORMAT, raiseFormat } from '../../upgrade/format-marker.ts'
 import { cleanRaftFolder } from './clean.ts'
 
 /**
@@ -30,7 +30,7 @@ export async function replaceRaftState(
     const meta = snapshotOf(voters, await lastApplied(target.statePath))
     const isNew = await hasNewData(target)
     // Several voters must build the same state, whichever release each of them runs.
-    const accountsVersion = voters.length > 1 || (await holdsUpgrade(target)) ? 1 : isNew ? ACCOUNTS_VERSION : 2
+    const accountsVersion = voters.length > 1 ? 1 : isNew ? ACCOUNTS_VERSION : 2
     const { hasAccounts, format } = await buildState(draft, { self, meta, accountsVersion }, pins, logger)
     const marks = { format, ...(isNew && { createdWith: LATEST_FORMAT }) }
     // Written first, so that no crash leaves accounts without their marker.

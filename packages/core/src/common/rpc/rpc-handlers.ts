@@ -13,7 +13,6 @@ export interface EarlyHandlers {
   /** Returns undefined to leave the call to the local peer. */
   readonly requireCredentials?: () => Promise<void> | undefined
   readonly prepareAccountsUpgrade?: (version: number) => Promise<void> | undefined
-  readonly holdsUpgrade?: () => boolean
   readonly hasNewData?: boolean
   readonly node?: NodeKind
 }
@@ -84,10 +83,8 @@ export function peerHandlers(local: () => LocalPeer, early: EarlyHandlers = {}):
   }
 }
 
-const featuresOf = ({ holdsUpgrade, hasNewData, node }: EarlyHandlers): string[] => [
+const featuresOf = ({ hasNewData, node }: EarlyHandlers): string[] => [
   'accounts',
-  // A leader of 1.1.0 switches by itself as soon as all members list `accounts-v2`.
-  holdsUpgrade?.() ? 'accounts-v2-held' : 'accounts-v2',
   'site-takedowns',
   'pull-blocks',
   'accounts-v3',

@@ -24,7 +24,6 @@ export interface CredentialPolicyDeps {
   readonly requiresCredentials?: boolean | undefined
   readonly onCredentialsRequired?: (() => Promise<void>) | undefined
   readonly onAccountsUpgrade?: ((format: number) => Promise<void>) | undefined
-  readonly holdsUpgrade?: boolean | undefined
   readonly hasNewData?: boolean | undefined
   readonly folder?: { readonly path: string } | undefined
   readonly clock: Clock
@@ -84,11 +83,6 @@ export class CredentialPolicy {
     // One at a time, so that an earlier format cannot overwrite a later one. The former call has reported its own failure.
     this.#preparation = this.#preparation.then(mark, mark)
     await this.#preparation
-  }
-
-  /** Whether only the operator's command may end downgrades of this peer. */
-  holdsUpgrade(hasAccounts: boolean): boolean {
-    return this.#version === 1 && this.#prepared === 1 && (hasAccounts || this.#deps.holdsUpgrade === true)
   }
 
   get hasNewData(): boolean {

@@ -29,13 +29,13 @@ export class AccountsUpgrade {
 
   /** Switches a new cluster before its first account. Throws ACCOUNTS_UNSUPPORTED if a command still needs the switch. */
   async before(commands: readonly Command[], options: AbortOptions): Promise<void> {
-    const { store, credentials, policy } = this.#deps
+    const { store, policy } = this.#deps
     const { tables } = store
     const needed = commands.reduce((most, command) => Math.max(most, versionOf(command)), 1)
     const mayBeFirst = !tables.isEnabled && commands.some(({ type }) => type === 'account')
     if (tables.version >= needed && !mayBeFirst) return
     await policy.catchUp(options)
-    if (!tables.isEnabled && !credentials.holdsUpgrade(false)) {
+    if (!tables.isEnabled) {
       if (await this.#isNewCluster(options)) await this.#trySwitch(ACCOUNTS_VERSION, options)
       // Release 1.3.0 does this too, so it rules out no downgrade.
       await this.#trySwitch(2, options)
