@@ -48,7 +48,6 @@ describe('root', NEEDS_ROOT, () => {
     'state cleanup -f',
     'state recover -f',
     'state verify',
-    'state downgrade',
     'state crdt info',
   ])("cannot run `%s` on another user's peer", async (line) => {
     const folder = folderWith(USER, { 'identity.json': USER, 'service.json': USER })

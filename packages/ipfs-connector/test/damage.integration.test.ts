@@ -241,7 +241,6 @@ it.each([false, true])('sets a pack without a valid record aside (index damaged:
   await repo.removePin('pinned')
   await collect(repo)
   await repo.close()
-  await Repo.downgrade(folder, () => {})
   expect(foreign.equals(await readFile(join(folder, 'packs/00000050.pack.unreadable')))).toBe(true)
   expect(log.lines.filter(({ text }) => text.startsWith('set aside'))).toHaveLength(1)
 })

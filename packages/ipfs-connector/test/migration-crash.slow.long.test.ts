@@ -9,7 +9,7 @@ import { expectToSurvive, NO_LIMIT, type Promised } from './survival.ts'
 
 vi.mock('node:fs/promises', async (original) => (await import('./power-cut.ts')).observed(await original()))
 
-it('a crash at any step of the migration, or of the way back, loses nothing, and the migration resumes', async () => {
+it('a crash at any step of the migration loses nothing, and the migration resumes', async () => {
   const folder = join(await format1Folder(), 'repo')
   const moments: [Moment, Promised][] = []
   const dags = [LARGE, SMALL]
@@ -22,9 +22,8 @@ it('a crash at any step of the migration, or of the way back, loses nothing, and
     const repo = await Repo.open(folder, NO_LIMIT, undefined, { log })
     await migrated(log)
     await repo.close()
-    await Repo.downgrade(folder, () => {})
   }
-  expect(moments.map(([{ step }]) => step)).toContain('truncate 00000001.pack')
+  expect(moments.map(([{ step }]) => step).join()).toContain('00000001.pack')
   await expectToSurvive(moments, { all: ALL, dags }, async (repo, log, copy) => {
     await migrated(log)
     expect(await packBytes(copy)).toBeGreaterThan(repo.size)

@@ -1,7 +1,5 @@
-import { existsSync } from 'node:fs'
 import { readdir, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
-import { downgradeRepo } from '@cluster/ipfs-connector/embedded'
 import { rawBlock } from '@cluster/ipfs-connector/testing'
 import { eventually, MemoryLogger, NEEDS_ROOT, VirtualClock } from '@cluster/testkit'
 import { ClassicLevel } from 'classic-level'
@@ -35,14 +33,11 @@ async function expectContent(repo: Repo, blocks = ALL): Promise<void> {
   expect(repo.size).toBe(bytesOf(blocks))
 }
 
-/** Reads the repository as the releases with format 1 do, which begin with the size. */
-async function readAsFormat1(folder: string) {
+/** The releases with format 1 read the size before anything else. */
+async function sizeAsFormat1(folder: string) {
   const level = new ClassicLevel(join(folder, 'repo'))
   try {
-    const size = await level.sublevel<string, number>('meta', { valueEncoding: 'json' }).get('size')
-    const blocks = await level.sublevel<string, Buffer>('blocks', { valueEncoding: 'buffer' }).iterator().all()
-    const pins = await level.sublevel('pins').iterator().all()
-    return { size, pins, blocks: blocks.map(([key, data]) => `${key} ${data.length} ${data.subarray(0, 20)}`) }
+    return await level.sublevel<string, number>('meta', { valueEncoding: 'json' }).get('size')
   } finally {
     await level.close()
   }
@@ -104,18 +99,11 @@ it(
   },
 )
 
-it('earlier releases cannot open the repository until it is downgraded, and then find it as they left it', async () => {
+it('releases before 1.1.0, which would not find the blocks, cannot open the repository', async () => {
   const folder = await format1Folder()
-  const before = await readAsFormat1(folder)
-  for (const isMigrated of [false, true]) {
-    const { repo, logged } = await open(folder)
-    if (isMigrated) await logged('migrated')
-    await repo.close()
-    await expect(readAsFormat1(folder)).rejects.toMatchObject({ code: 'LEVEL_DECODE_ERROR' })
-    await downgradeRepo(folder, new MemoryLogger())
-    expect(await readAsFormat1(folder)).toEqual(before)
-    expect(existsSync(join(folder, 'repo/packs'))).toBe(false)
-  }
+  expect(await sizeAsFormat1(folder)).toBe(bytesOf(ALL))
+  await (await open(folder)).repo.close()
+  await expect(sizeAsFormat1(folder)).rejects.toMatchObject({ code: 'LEVEL_DECODE_ERROR' })
 })
 
 it('a large compaction is divided at a key within its range', () => {

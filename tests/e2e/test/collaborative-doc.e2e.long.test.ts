@@ -97,7 +97,6 @@ describe('collaborative.md', needs('jq', spawnSync('jq', ['--version']).status =
     expect(await list()).toBe(`offline              ${cid} hello.txt\n`)
 
     web.close()
-    expect((await run('ipfs-cluster-follow archive state downgrade')).stderr).toContain('earlier releases can open')
     const restarted = await start('ipfs-cluster-follow archive run')
     expect(restarted.stderr).toContain('using the template from the last start')
     await trusted.interrupt()

@@ -9,7 +9,6 @@ import { Init } from './init.ts'
 import { Reset } from './reset.ts'
 import { StateCleanup } from './state/cleanup.ts'
 import { StateCrdtDot, StateCrdtInfo, StateCrdtMarkClean, StateCrdtMarkDirty } from './state/crdt.ts'
-import { StateDowngrade } from './state/downgrade.ts'
 import { StateExport } from './state/export.ts'
 import { StateImport } from './state/import.ts'
 import { StateRecover } from './state/recover.ts'
@@ -34,7 +33,6 @@ export const COMMANDS = {
   'state:verify': StateVerify,
   'state:cleanup': StateCleanup,
   'state:recover': StateRecover,
-  'state:downgrade': StateDowngrade,
   'state:crdt:info': StateCrdtInfo,
   'state:crdt:dot': StateCrdtDot,
   'state:crdt:mark-dirty': StateCrdtMarkDirty,

@@ -3,7 +3,6 @@ import { join, resolve } from 'node:path'
 import { Args, Flags, UsageError } from '@cluster/cli'
 import type { Interfaces } from '@oclif/core'
 import { BaseCommand, type Session } from '../commands/base-command.ts'
-import { StateDowngrade } from '../commands/state/downgrade.ts'
 import { withSignals } from '../daemon/signals.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
 import { rewordFor } from './advice.ts'
@@ -194,20 +193,5 @@ Each line starts with PASS, WARN or FAIL. The exit code is 0 unless a check fail
     const { runDoctor } = await import('../doctor/run-doctor.ts')
     const { followerSession } = await import('./session.ts')
     return this.ifInitialized(follower, () => runDoctor(followerSession(follower), print))
-  }
-}
-
-export class Downgrade extends FollowCommand {
-  static override summary = StateDowngrade.summary
-  static override description = StateDowngrade.description
-  static override strict = true
-
-  async run(): Promise<ExitCode> {
-    const follower = this.follower((await this.parse(Downgrade)).flags)
-    const { configOf, readOwn } = await import('./config.ts')
-    const { downgradePeer } = await import('../state/downgrade.ts')
-    // A template names no paths, so this works offline.
-    const loadConfig = async () => ({ ...configOf(follower, await readOwn(follower)), warnings: [] })
-    return this.ifInitialized(follower, () => downgradePeer({ ...follower, loadConfig }, this.say))
   }
 }

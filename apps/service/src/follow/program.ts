@@ -4,7 +4,7 @@ import { EXIT } from '../exit-codes.ts'
 import type { Fixes } from '../failure.ts'
 import { FOLLOWER_IPFS_FIX } from '../ipfs-fix.ts'
 import { perform, report } from '../program.ts'
-import { Clusters, Doctor, Downgrade, FollowCommand, Info, Init, List, Run } from './commands.ts'
+import { Clusters, Doctor, FollowCommand, Info, Init, List, Run } from './commands.ts'
 import { NAME } from './follower.ts'
 
 const ABOUT = `${NAME} runs a follower peer of a collaborative cluster. A follower
@@ -39,11 +39,10 @@ const PROGRAM: Program = {
   usage: '[global options] <clusterName> [subcommand]...',
   about: ABOUT,
   examples: EXAMPLES,
-  topics: { state: "manages the follower's data" },
+  topics: {},
   groups: {
     'Follow a cluster': ['init', 'run'],
     'Check a follower': ['info', 'list', 'doctor'],
-    'Go back to an earlier release': ['state'],
     'Set up this program': ['completion', 'help'],
   },
   commands: {
@@ -52,7 +51,6 @@ const PROGRAM: Program = {
     run: Run,
     list: List,
     doctor: Doctor,
-    'state:downgrade': Downgrade,
     completion: completionCommand(NAME, undefined, FollowCommand.baseFlags),
     clusters: Clusters,
   },
@@ -65,7 +63,7 @@ const FIXES: Fixes = {
   IPFS_UNREACHABLE: FOLLOWER_IPFS_FIX,
 }
 
-const COMMANDS = ['info', 'init', 'run', 'list', 'doctor', 'state', 'help', 'h']
+const COMMANDS = ['info', 'init', 'run', 'list', 'doctor', 'help', 'h']
 
 /** Returns the index of the first word from `from` on that is neither a global flag nor the value of one. */
 function nextWord(argv: readonly string[], from: number): number {

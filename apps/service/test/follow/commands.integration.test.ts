@@ -1,6 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embedded'
 import { describe, expect, it, vi } from 'vitest'
 import { main } from '../../src/follow/program.ts'
 import { temporaryFolder } from '../folder.ts'
@@ -81,28 +80,10 @@ You can now use "ipfs-cluster-follow x run" to start a follower peer for this cl
     expect(existsSync(join(root, 'x/crdt'))).toBe(false)
   })
 
-  it("state downgrade converts the embedded node's repository, without the template", async () => {
-    const { root, follow } = program()
-    await follow(`x init ${SOURCE} --ipfs embedded`)
-    const folder = join(root, 'x/ipfs')
-    const ipfs = new EmbeddedConnector({
-      config: embeddedConfig.parse({ folder, listen_multiaddresses: ['/ip4/127.0.0.1/tcp/0'] }),
-    })
-    await ipfs.start()
-    await ipfs.stop()
-    const { code, stderr } = await follow('x state downgrade')
-    expect([code, stderr]).toEqual([
-      0,
-      expect.stringMatching(`earlier releases can open the IPFS repository now.*${folder}`),
-    ])
-  })
-
   it.each([
     ['x', 1, 'has not been initialized'],
     ['x run', 1, 'has not been initialized'],
     ['x doctor', 1, 'has not been initialized'],
-    ['x state downgrade', 1, 'has not been initialized'],
-    ['state downgrade', 2, 'use ipfs-cluster-follow <clusterName> state downgrade'],
     ['x -l debug list', 1, 'has not been initialized'],
     ['x init', 1, 'configuration URL not provided'],
     ['x lst', 2, 'did you mean "list"'],
@@ -119,7 +100,7 @@ You can now use "ipfs-cluster-follow x run" to start a follower peer for this cl
     ['x --help', 0, '<clusterName> [subcommand]'],
     ['x run --help', 0, 'ipfs-cluster-follow <clusterName> run [command options]'],
     ['help init', 0, '<template_URL>'],
-    ['completion bash', 0, "commands='info init run list doctor state completion help'"],
+    ['completion bash', 0, "commands='info init run list doctor completion help'"],
   ])('%s exits with %i, says "%s" and writes nothing', async (line, code, text) => {
     const { root, follow } = program()
     const result = await follow(line)

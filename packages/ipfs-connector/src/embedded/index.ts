@@ -1,3 +1,2 @@
 export { bytesOf, type EmbeddedConfig, embeddedConfig } from './config.ts'
 export { EmbeddedConnector, type EmbeddedConnectorOptions } from './connector.ts'
-export { downgradeRepo } from './downgrade.ts'

@@ -6,10 +6,9 @@ import { makeFolder, onDisk } from '@cluster/runtime/files'
 import { decodePin, dropOrphans, encodePin, type StoredPin } from './pin-record.ts'
 import { type BlockStat, BlockStore, type Check, type OnDamage } from './store/block-store.ts'
 import { type Change, Database, TABLE } from './store/database.ts'
-import { Maintenance, progressLog } from './store/maintenance.ts'
-import { migrateBack } from './store/migration.ts'
+import { Maintenance } from './store/maintenance.ts'
 import { placeGuard } from './store/place.ts'
-import { load, reindex } from './store/recovery.ts'
+import { load } from './store/recovery.ts'
 import { scanPacks } from './store/scan.ts'
 import { Ballast } from './store/space.ts'
 import type { StoredBlock } from './store/stored-block.ts'
@@ -95,21 +94,6 @@ export class Repo {
 
   afterReindex(): Promise<void> {
     return this.#maintenance.afterReindex()
-  }
-
-  /** Converts a repository for releases before 1.1.0, which keep blocks in LevelDB. It can be resumed. */
-  static async downgrade(folder: string, onDamage: OnDamage, options: RepoOptions = {}): Promise<void> {
-    const repo = await Repo.#load(folder, 0, onDamage, options)
-    const store = repo.#store
-    const { signal } = new AbortController()
-    const progress = progressLog(store.deps, 'converting the IPFS repository')
-    try {
-      await repo.#maintenance.stop()
-      await reindex(store, signal, (pack) => progress({ pack }))
-      await migrateBack(store, signal, (packsLeft) => progress({ packsLeft }))
-    } finally {
-      await repo.#closeFiles()
-    }
   }
 
   static async #load(folder: string, maxSize: number, onDamage: OnDamage, options: RepoOptions): Promise<Repo> {

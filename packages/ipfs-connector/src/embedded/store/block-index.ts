@@ -82,7 +82,7 @@ export class BlockIndex {
       decode(STATE, state ?? '') ?? []
     if (format > FORMAT) {
       const why = `it has format ${format}, and this version reads formats up to ${FORMAT}`
-      const fix = 'run `ipfs-cluster-service state downgrade` with the version that wrote it'
+      const fix = 'run the version that wrote it, or a newer one'
       throw new ClusterError('DISK_FAILED', { file: folder, why }, { fix })
     }
     this.size = size
@@ -181,10 +181,5 @@ export class BlockIndex {
     this.#writtenState = state[1]
     this.#changed.clear()
     this.#changedPacks.clear()
-  }
-
-  /** The changes that make this a store of format 1. No pack may be left. */
-  asLegacy(): Change[] {
-    return [[STATE], [LEGACY_SIZE, String(this.size)]]
   }
 }

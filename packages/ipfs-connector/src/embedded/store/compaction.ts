@@ -1,7 +1,6 @@
 import { type BlockKey, cidOfKey } from '@cluster/connector-kit'
 import type { Location } from './block-index.ts'
 import { type BlockStore, isSamePlace, type NewRecord } from './block-store.ts'
-import type { Change } from './database.ts'
 import { headerBytesOf, type PackRecord, startOf } from './pack-format.ts'
 import { COMPACTION_BYTES, freeBytesIn, MIB } from './space.ts'
 
@@ -20,9 +19,6 @@ export interface PackUsage {
   /** The part of `used` that the collection may remove. */
   garbage: number
 }
-
-/** Where `evacuate` puts blocks. The returned changes are written together with the index. */
-export type Destination = (records: readonly NewRecord[]) => Promise<readonly Change[]>
 
 /**
  * Measures each pack with one pass over the index. The packs with the least to keep come first, because they free the
@@ -80,16 +76,12 @@ export async function compact(store: BlockStore, { pack, length, used }: PackUsa
   await rewrite(store, pack, signal)
 }
 
-/** Moves the blocks of a pack to the active one. */
-export const rewrite = (store: BlockStore, pack: number, signal: AbortSignal): Promise<void> =>
-  evacuate(store, pack, (records) => store.append(records).then(() => []), signal)
-
 /**
- * Moves the blocks out of a pack, and deletes it. It works from the end, and cuts the pack off after each step, so it
- * needs the space of only one step. It leaves the rest of the pack in place at a block that cannot be read, or if the
- * index is damaged.
+ * Moves the blocks of a pack to the active one, and deletes it. It works from the end, and cuts the pack off after each
+ * step, so it needs the space of only one step. It leaves the rest of the pack in place at a block that cannot be read,
+ * or if the index is damaged.
  */
-export async function evacuate(store: BlockStore, pack: number, to: Destination, signal: AbortSignal): Promise<void> {
+export async function rewrite(store: BlockStore, pack: number, signal: AbortSignal): Promise<void> {
   const { index, packs, turns, deps } = store
   await turns.run(async () => {
     if (packs.active !== pack) return
@@ -101,7 +93,7 @@ export async function evacuate(store: BlockStore, pack: number, to: Destination,
     const maxBytes = Math.min((await freeBytesIn(deps.folder)) / 4, MAX_STEP_BYTES)
     const last = await readLast(store, records, maxBytes)
     if (last === undefined || index.reindexFrom !== undefined) return undefined
-    const changes = await to(last.blocks)
+    await store.append(last.blocks)
     await store.syncPack()
     const next = records[last.left]
     const before = index.lengths.get(pack) ?? 0
@@ -109,7 +101,7 @@ export async function evacuate(store: BlockStore, pack: number, to: Destination,
     let isShorter = false
     try {
       index.setLength(pack, length)
-      await store.flush(changes)
+      await store.flush()
       if (index.reindexFrom !== undefined) return undefined
       await packs.shrink(pack, length)
       isShorter = true

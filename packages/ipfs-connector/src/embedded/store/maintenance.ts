@@ -20,7 +20,7 @@ export interface MaintenanceDeps {
 }
 
 /** Returns a function that logs at most one line per interval, and none in the first. */
-export function progressLog({ clock, log }: Pick<MaintenanceDeps, 'clock' | 'log'>, message: string) {
+function progressLog({ clock, log }: Pick<MaintenanceDeps, 'clock' | 'log'>, message: string) {
   let loggedAt = clock.monotonic()
   return (fields: Record<string, number>): void => {
     if (clock.monotonic() - loggedAt < PROGRESS_MS) return

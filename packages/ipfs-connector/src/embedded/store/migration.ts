@@ -1,8 +1,7 @@
 import { ClusterError } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
 import { type BlockStore, isDagPbLeaf } from './block-store.ts'
-import { type Destination, evacuate } from './compaction.ts'
-import { type Change, TABLE } from './database.ts'
+import { TABLE } from './database.ts'
 import { isValidKey } from './pack-format.ts'
 import { recount } from './recovery.ts'
 import { COMPACTION_BYTES, freeBytesIn, MIB } from './space.ts'
@@ -49,12 +48,11 @@ export async function migrate(store: BlockStore, signal: AbortSignal, onProgress
 export const ROOM_FIX = 'Free 100 MB on its disk, or enlarge the disk'
 
 /** Throws IPFS_NO_SPACE if the migration cannot go on. */
-export const assertRoomToMigrate = (store: BlockStore): Promise<void> =>
-  store.turns.run(async () => assertRoom(store, await store.deps.db.bytesOf(TABLE.blocks)))
+export const assertRoomToMigrate = (store: BlockStore): Promise<void> => store.turns.run(() => assertRoom(store))
 
-/** Throws IPFS_NO_SPACE unless there is space for one step, and to compact a database with this many bytes. */
-async function assertRoom({ deps: { folder, ballast } }: BlockStore, bytes: number): Promise<void> {
-  const needed = Math.min(bytes, COMPACTION_BYTES) + STEP_BYTES
+/** Throws IPFS_NO_SPACE unless there is space for one step, and to compact the database. */
+async function assertRoom({ deps: { db, folder, ballast } }: BlockStore): Promise<void> {
+  const needed = Math.min(await db.bytesOf(TABLE.blocks), COMPACTION_BYTES) + STEP_BYTES
   if ((await freeBytesIn(folder)) < needed) await ballast.release()
   const free = await freeBytesIn(folder)
   if (free >= needed) return
@@ -81,30 +79,4 @@ async function moveNext(store: BlockStore, after: string, bytes: number): Promis
   )
   await store.flush(entries.map(([key]) => [TABLE.blocks + key]))
   return entries.at(-1)?.[0]
-}
-
-/**
- * Moves all blocks back into the database, and then lets releases before 1.1.0 open it. Nothing else may use the store.
- * If this is interrupted, the store is like one whose migration has not finished.
- */
-export async function migrateBack(store: BlockStore, signal: AbortSignal, onProgress: (packsLeft: number) => void) {
-  const { index, deps } = store
-  const toDatabase: Destination = async (blocks) => {
-    await assertRoom(store, store.size)
-    // The entries are removed in the database, not in the index, so that a failed write removes no block.
-    return blocks.flatMap(({ key, data }): Change[] => [[TABLE.at + key], [TABLE.blocks + key, data]])
-  }
-  index.hasLegacy = true
-  await deps.ballast.release()
-  await store.flush()
-  for (const pack of [...index.lengths.keys()]) {
-    onProgress(index.lengths.size)
-    await evacuate(store, pack, toDatabase, signal)
-  }
-  if (index.lengths.size > 0 || index.reindexFrom !== undefined) {
-    const why = `${deps.folder} is damaged. Start the peer with this version, run \`ipfs-cluster-ctl verify\` and \`ipfs-cluster-ctl ipfs gc\`, and try again`
-    throw new ClusterError('IPFS_FAILED', { why })
-  }
-  await store.packs.removeFolder()
-  await deps.db.write(index.asLegacy())
 }

@@ -1,5 +1,5 @@
 import { existsSync, fstatSync, statSync } from 'node:fs'
-import { type FileHandle, open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises'
+import { type FileHandle, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError, type Logger } from '@cluster/interface'
 import { Semaphore } from '@cluster/runtime'
@@ -209,16 +209,6 @@ export class Packs {
       'set aside a pack that cannot be read: it is damaged, or was written under another number. Check the disk, and delete the file if no content is missing',
       { file },
     )
-  }
-
-  /** Call when the index refers to no pack. The directory stays if it has other files, such as packs that were set aside. */
-  removeFolder(): Promise<void> {
-    return this.#onDisk(async () => {
-      for (const pack of (await this.load([])).keys()) await this.shrink(pack, 0)
-      await syncPath(this.#folder)
-      if ((await readdir(this.#folder)).length === 0) await rmdir(this.#folder)
-      await syncPath(join(this.#folder, '..'))
-    })
   }
 
   /** Returns fewer bytes than asked for if the file is too short, missing or unreadable. */
