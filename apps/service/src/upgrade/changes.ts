@@ -5,7 +5,6 @@ import { type Finding, failed } from '../doctor/finding.ts'
 import { absentNetwork, absentScrubInterval, absentServe } from './absent-settings.ts'
 import { anonymousClients, otherWebsites } from './anonymous-access.ts'
 import { backupQuotas } from './backup-quotas.ts'
-import { defaultGroup, ephemeralRepository, twoCrdtPeers } from './changes-1.2.ts'
 import { emptyVariables } from './empty-variables.ts'
 import { exposedBackups } from './exposed-backups.ts'
 import { foreignUploads } from './foreign-uploads.ts'
@@ -21,9 +20,6 @@ interface Change {
 }
 
 const CHANGES: readonly Change[] = [
-  { release: '1.2.0', check: defaultGroup },
-  { release: '1.2.0', check: ephemeralRepository },
-  { release: '1.2.0', check: twoCrdtPeers },
   { release: '2.0.0', check: foreignUploads },
   { release: '2.0.0', check: emptyVariables },
   { release: '2.0.0', check: absentNetwork },

@@ -35,7 +35,7 @@ type FormatMarker = z.infer<typeof FormatMarker>
 
 const OLDEST: FormatMarker = { format: 1, version: 'of the first release' }
 
-export const markerFile = (folder: Folder): string => `${folder.path}.format`
+const markerFile = (folder: Folder): string => `${folder.path}.format`
 
 /** Whether a peer has started in this directory, or `state import` or `state cleanup` has prepared it. */
 export const wasUsed = async (folder: Folder): Promise<boolean> => existsSync(markerFile(folder)) || folder.hasContent()
