@@ -1,9 +1,8 @@
-import { execFileSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { eventually, needs } from '@cluster/testkit'
 import { expect } from 'vitest'
 import type { TestCluster } from './cluster.ts'
-import { type Programs, runCommand } from './command.ts'
+import type { Programs } from './command.ts'
 import { pageText } from './pages.ts'
 import type { Peer } from './peer.ts'
 import { addText, cidOf, expectPins, pin, pinnedEverywhere } from './pins.ts'
@@ -16,34 +15,21 @@ export const inHistory = (commit: string) => ({
 })
 const WRITE_INTERVAL_MS = 25
 
-/** The command blocks under a heading of upgrading.md or data-formats.md, up to the next heading. */
-export async function blocksUnder(heading: string): Promise<string[][]> {
-  const pages = await Promise.all(['upgrading', '../reference/data-formats'].map(pageText))
-  const section = pages
-    .join('\n')
-    .split(/^#+ /m)
-    .find((text) => text.startsWith(`${heading}\n`))
+/** The command blocks under a heading of upgrading.md, up to the next heading. */
+async function blocksUnder(heading: string): Promise<string[][]> {
+  const section = (await pageText('upgrading')).split(/^#+ /m).find((text) => text.startsWith(`${heading}\n`))
   const blocks = [...(section ?? '').matchAll(/```sh\n(.*?)```/gs)]
   expect(blocks, `commands under "${heading}"`).not.toEqual([])
   return blocks.map(([, block = '']) => block.trim().split(/\n */))
 }
 
 /** Runs lines of the page on a peer, with the programs that the peer has. */
-export async function follow(
-  cluster: TestCluster,
-  peer: Peer,
-  lines: readonly string[] = [],
-  member = peer,
-): Promise<void> {
+async function follow(peer: Peer, lines: readonly string[] = []): Promise<void> {
   for (const line of lines) {
-    const [program, ...args] = line.replace('ADDRESS', member.address).split(' ')
-    const options = { env: peer.env, cwd: cluster.folder, stdin: 'y\n' }
+    const args = line.split(' ').slice(1)
     if (args[0] === 'daemon') peer.start({ args: args.slice(1) })
-    else if (program === 'grep') execFileSync('sh', ['-c', line], { cwd: cluster.folder })
     else {
-      const { code, stdout, stderr } = await (program === 'ipfs-cluster-ctl'
-        ? runCommand(peer.programs.ctl, ['--host', `/ip4/127.0.0.1/tcp/${peer.setup.ports.rest}`, ...args], options)
-        : runCommand(peer.programs.service, args, options))
+      const { code, stdout, stderr } = await peer.service(args)
       expect(code, `${line} on ${peer.name}: ${stdout}${stderr}\n${peer.tail()}`).toBe(0)
     }
   }
@@ -73,16 +59,15 @@ export async function underWrites(peers: readonly Peer[], pins: string[], run: (
   }
 }
 
-export async function upgrade(cluster: TestCluster, peer: Peer, settings: Record<string, unknown> = {}): Promise<void> {
+export async function upgrade(peer: Peer): Promise<void> {
   peer.setup.programs = undefined
-  await follow(cluster, peer, ['ipfs-cluster-service upgrade-check'])
+  await follow(peer, ['ipfs-cluster-service upgrade-check'])
   expect(await peer.stop()).toBe(0)
-  await peer.configure(settings)
-  await follow(cluster, peer, ['ipfs-cluster-service daemon', 'ipfs-cluster-service status --wait 5m'])
+  await follow(peer, ['ipfs-cluster-service daemon', 'ipfs-cluster-service status --wait 5m'])
 }
 
 /** Removes the keys that the old release rejects, and returns its verdict on the data. */
-export async function switchTo(old: Programs, peer: Peer): Promise<string | undefined> {
+async function switchTo(old: Programs, peer: Peer): Promise<string | undefined> {
   peer.setup.programs = old
   const [lines = []] = await blocksUnder('Downgrading')
   const [configCheck = [], upgradeCheck = []] = lines.map((line) => line.split(' ').slice(1))
@@ -98,7 +83,7 @@ export async function expectAll(peers: readonly Peer[], pins: readonly string[])
 }
 
 /** Upgrades three peers of an earlier release one by one, under writes, and checks their content. Returns the pins. */
-export async function expectRollingUpgrade(cluster: TestCluster, commit: string): Promise<string[]> {
+async function expectRollingUpgrade(cluster: TestCluster, commit: string): Promise<string[]> {
   const peers = await cluster.addPeers(3, { programs: await releaseAt(commit) })
   const [first] = peers
   if (!first) throw new Error('three peers')
@@ -106,7 +91,7 @@ export async function expectRollingUpgrade(cluster: TestCluster, commit: string)
   const content = await addText(first, 'file', `stored by ${commit}`)
   await pinnedEverywhere(first, content, peers)
   const pins = [content]
-  for (const peer of peers) await underWrites(peers, pins, () => upgrade(cluster, peer))
+  for (const peer of peers) await underWrites(peers, pins, () => upgrade(peer))
   await expectAll(peers, pins)
   for (const peer of peers) expect(await peer.ctlOk('cat', content)).toBe(`stored by ${commit}`)
   return pins
@@ -130,13 +115,13 @@ export async function expectUpgradeAndDowngrade(
   pins.push(content)
 
   const old = await releaseAt(commit)
-  const [restart] = await blocksUnder('With the same data format')
+  const [, restart] = await blocksUnder('Downgrading')
   for (const peer of peers)
     await underWrites(peers, pins, async () => {
       await peer.configure(laterKeys)
       expect(await switchTo(old, peer)).toBe('PASS')
       expect(await peer.stop()).toBe(0)
-      await follow(cluster, peer, restart)
+      await follow(peer, restart)
     })
   await expectAll(peers, pins)
   await pinnedEverywhere(first, content, peers)

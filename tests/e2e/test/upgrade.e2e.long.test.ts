@@ -31,7 +31,7 @@ it('a crdt cluster replicates between both releases during a rolling upgrade', i
   await Promise.all(peers.map((peer) => peer.ready()))
   const pins: string[] = []
   for (const peer of peers) {
-    await underWrites(peers, pins, () => upgrade(cluster, peer))
+    await underWrites(peers, pins, () => upgrade(peer))
     for (const writer of peers) {
       const content = await addText(writer, 'file', `added through ${writer.name} after the upgrade of ${peer.name}`)
       await pinnedEverywhere(writer, content, peers, 60_000)
@@ -79,13 +79,13 @@ describe('during an upgrade from the last release,', skipFor(await kuboMissing()
         [first, second],
         [second, third],
       ] as const) {
-        await upgrade(cluster, upgraded.peer)
+        await upgrade(upgraded.peer)
         await untilAllocatable(cluster.peers, 3)
         const collectBoth = () => Promise.all([collect(upgraded), collect(old)])
         uploads.push(...(await uploadEachKind(upgraded, destinationOf(old), collectBoth)))
         uploads.push(...(await uploadEachKind(old, destinationOf(upgraded), collectBoth)))
       }
-      await upgrade(cluster, third.peer)
+      await upgrade(third.peer)
       for (const resume of resumptions) uploads.push(await resume())
       await untilLeasesEnd(kubo)
       for (const machine of [first, second, third]) await collect(machine, { isForced: true })

@@ -58,7 +58,7 @@ async function formatFinding(configFolder: string, loaded: LoadedConfig, self: P
     return warn(
       'data',
       `${what}: the first start of version ${pjson.version} will back up the pinset and migrate the data to format ${currentFormat(folder)}, which cannot be undone`,
-      'before you restart, read what a downgrade then takes: docs/reference/data-formats.md#downgrading-to-an-earlier-format',
+      'before you restart, read docs/operations/upgrading.md#from-an-older-release',
     )
   const pending =
     marker.format < LATEST_FORMAT && hasAccounts(loaded.config)
