@@ -124,12 +124,12 @@ it('an export does not overwrite a backup from before the data was replaced', as
 
 describe('data on disk', () => {
   it('from a newer version is rejected with that version, and can be replaced by a backup', async () => {
-    const { folder, session, restore, peer, pins } = stoppedPeer()
+    const { folder, restore, peer, pins } = stoppedPeer()
     mkdirSync(join(folder, 'raft/of a newer version'), { recursive: true })
     const note = join(folder, 'raft.format')
     writeFileSync(note, '{"format":99,"version":"9.8.7","more":1}')
     const stopped = await peer()
-    for (const read of [pins, () => prepareData(stopped, session.logger)]) {
+    for (const read of [pins, () => prepareData(stopped.config)]) {
       await expect(read()).rejects.toMatchObject({ code: 'NEWER_DATA', data: { format: 99, version: '9.8.7' } })
     }
     expect(await restore([lineOf(B, 'b')])).toContain('The current state cannot be read: ')
@@ -151,13 +151,13 @@ describe('data on disk', () => {
   })
 
   it('from 1.3.0 gets only format 4 from a restore of accounts, and its format never falls', async () => {
-    const { folder, session, restore, peer, check } = stoppedPeer()
+    const { folder, restore, peer, check } = stoppedPeer()
     const data = async () => raftOf((await peer()).config).folder
     await restore([lineOf(A, 'a')])
-    await prepareData(await peer(), session.logger)
+    await prepareData((await peer()).config)
     expect(await hasNewData(await data())).toBe(true)
     writeFileSync(join(folder, 'raft.format'), '{"format":3,"version":"1.3.0"}')
-    await prepareData(await peer(), session.logger)
+    await prepareData((await peer()).config)
     await restore([lineOf(B, 'b')])
     expect(await hasNewData(await data())).toBe(false)
     await restore(['{"account":{"name":"alice","createdAt":1,"quota":{}}}\n'])
@@ -166,19 +166,13 @@ describe('data on disk', () => {
     expect((await check())?.text).toMatch(/has format 5, .* as is$/)
   })
 
-  it('from an older version is upgraded after its pins are backed up', async () => {
-    const { folder, session, restore, peer, check } = stoppedPeer()
-    expect(await prepareData(await peer(), session.logger)).toBeUndefined()
+  it('from before format 3 is reported as a step that cannot be undone', async () => {
+    const { folder, restore, peer, check } = stoppedPeer()
     await restore([lineOf(A, 'a')])
     writeFileSync(join(folder, 'raft.format'), '')
     expect(await check()).toMatchObject({ level: 'WARN', text: expect.stringContaining('cannot be undone') })
-    const backup = await prepareData(await peer(), session.logger)
-    expect(readFileSync(backup ?? '', 'utf8').split('\n')).toMatchObject([
-      expect.stringContaining(`"cid":"${A}"`),
-      expect.stringMatching(/^\{"backup":\{"format":1,/),
-      '',
-    ])
-    expect(await prepareData(await peer(), session.logger)).toBeUndefined()
+    await prepareData((await peer()).config)
+    expect((await check())?.text).toMatch(/has format 3, .* as is$/)
   })
 })
 

@@ -70,7 +70,7 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
     }
     const start = { bootstrap, trustsBootstrap: !options.noTrust }
     const former = await during('preparing data', () => checkFormerData(session, { ...loaded, identity }, start))
-    await during('preparing data', () => prepareData({ config, identity }, session.logger))
+    await during('preparing data', () => prepareData(config))
     const live = new LiveConfig(settings, async () => {
       const fresh = withFlags(await (session.loadConfig ?? loadConfig)(session), options)
       await validateConfig(fresh, session.env, systemClock.now())

@@ -30,7 +30,6 @@ import type { HostInfo } from '../membership/peers/deps.ts'
 import type { PeerNameStore } from '../membership/peers/peer-names.ts'
 import type { PeerConnections } from '../membership/peers/trusted-nodes.ts'
 import type { ConfirmationStore } from '../replication/replicas/last-confirmed.ts'
-import type { TrashStore } from '../replication/retention/index.ts'
 import type { TrustedTimeStore } from '../services/pins/expiry/steady-clock.ts'
 import type { AdoptionStore } from '../storage/adoption/store.ts'
 import type { ScrubStore, VerifiedStore } from '../storage/blocks/index.ts'
@@ -85,8 +84,6 @@ export interface PeerAdapters extends RaftAdapters {
   verified?: VerifiedStore
   /** If this store is omitted, a restart forgets that the peer was about to collect garbage. */
   pendingCollection?: PendingCollection
-  /** @deprecated The history has the grace periods. What release 1.2.0 has left in this store is moved there. */
-  trash?: TrashStore
   /** Caches the content sizes of pins. If this store is omitted, a restart forgets the sizes. */
   sizes?: SizeStore
   /** Where to cache which pins a block belongs to, once a gateway has asked. If this is omitted, that is kept in memory. */

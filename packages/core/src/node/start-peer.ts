@@ -24,6 +24,7 @@ import { DirectPubSub, type Subscribers } from './direct-pubsub.ts'
 import { gossipOf } from './gossip.ts'
 import { libp2pNetwork } from './libp2p-network.ts'
 import { Lifecycle } from './lifecycle.ts'
+import { migrate } from './migrations.ts'
 import { type ClusterNetwork, standaloneNetwork } from './network.ts'
 import type { PeerPorts } from './peer-adapters.ts'
 import { PeerFacts } from './peer-facts.ts'
@@ -156,7 +157,7 @@ async function open<Session extends ConsensusSession>(
   const provider = consensus(context)
   const { folder } = provider
   const repository = await checkRepository(options.ipfs, folder)
-  if (folder) await releaseBallastToOpen(folder.path)
+  if (folder) await releaseBallastToOpen(folder.path).then(() => migrate(folder, context))
   // The RPC server must listen while the provider prepares, and answers STARTING until there is a peer.
   let serving: AssembledPeer | undefined
   const served = () => {

@@ -16,7 +16,6 @@ import { levelHistoryStores } from '../storage/history/stores.ts'
 import { LevelLedger } from '../storage/tracker/level-ledger.ts'
 import { MemoryLedger } from '../storage/tracker/memory-ledger.ts'
 import type { PeerAdapters } from './peer-adapters.ts'
-import { trashFolder } from './trash-folder.ts'
 
 type Stores = Pick<
   PeerAdapters,
@@ -33,7 +32,6 @@ type Stores = Pick<
   | 'scrub'
   | 'verified'
   | 'pendingCollection'
-  | 'trash'
   | 'blockIndexFolder'
 >
 
@@ -58,7 +56,6 @@ export function storesIn(folder: DataFolder | undefined, { clock, logger }: { cl
     scrub: scrubFile(folder.path),
     verified: verifiedFile(folder.path),
     pendingCollection: pendingCollectionFile(folder.path),
-    trash: trashFolder(folder),
     blockIndexFolder: join(folder.path, 'block-index'),
   }
 }

@@ -8,7 +8,7 @@ import { encodePinRecord } from '@cluster/pinset'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { defaultHistorySettings } from '../../src/common/settings/history.ts'
-import { trashFolder } from '../../src/node/trash-folder.ts'
+import { migrateTrash } from '../../src/node/former-trash.ts'
 import { AutoGc } from '../../src/replication/retention/index.ts'
 import { History } from '../../src/storage/history/history.ts'
 import { formatOperation } from '../../src/storage/history/operation.ts'
@@ -36,10 +36,10 @@ describe('a data directory', () => {
       for (const [key, value] of Object.entries(records)) await level.put(Buffer.from(key), Buffer.from(value))
     }
     const start = async <T>(work: (autoGc: AutoGc, history: History) => Promise<T>) => {
-      const trash = trashFolder({ path, historyPath })
+      await migrateTrash({ path, historyPath }, { settings, clock, logger })
       const history = await History.open({ stores: levelHistoryStores(historyPath), settings, clock, logger })
       const ipfs = Object.assign(new FakeIpfs(), { blockSizes: async () => [1] })
-      const deps = { history, trash, ipfs, clock, logger, steadyClock: clock, gracePeriodMs: GRACE_MS }
+      const deps = { history, ipfs, clock, logger, steadyClock: clock, gracePeriodMs: GRACE_MS }
       const autoGc = await AutoGc.open({ ...deps, state: { get: async () => undefined } })
       return work(autoGc, history).finally(() => history.close())
     }

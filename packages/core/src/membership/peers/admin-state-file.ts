@@ -1,5 +1,7 @@
+import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { isClusterError } from '@cluster/interface'
 import { onDisk, readJson, writeDurably } from '@cluster/runtime/files'
 import * as z from 'zod'
 import { type AdminRecord, type AdminStateStore, adminRecord } from './admin-states.ts'
@@ -7,28 +9,26 @@ import { type AdminRecord, type AdminStateStore, adminRecord } from './admin-sta
 const content = z.strictObject({ format: z.literal(1), notes: z.array(adminRecord) })
 
 /**
- * Whether a record pauses or limits moves. Releases before 1.1.0 reject a file that has one of these kinds, and would
- * lose the other records with it.
- */
-const isThrottle = ({ what }: AdminRecord): boolean => what === 'pause' || what === 'limit'
-
-/**
- * Stores the admin records (drain, maintenance and so on) in `upkeep.json`, and the pause and the limit in
- * `moves.json`. The files live in the raft directory because the records apply only to the cluster whose raft log is
- * stored there.
+ * Stores the admin records (drain, maintenance and so on) in `upkeep.json`. The file lives in the raft directory because
+ * the records apply only to the cluster whose raft log is stored there.
  */
 export const adminStateFile = (folder: string): AdminStateStore => {
-  const [ofPeers, moves] = [join(folder, 'upkeep.json'), join(folder, 'moves.json')]
-  return {
-    read: async () => [...(await read(ofPeers)), ...(await read(moves))],
-    async write(records) {
-      const { throttles, others = [] } = Object.groupBy(records, (record) =>
-        isThrottle(record) ? 'throttles' : 'others',
-      )
-      await write(ofPeers, others)
-      await (throttles === undefined ? rm(moves, { force: true }) : write(moves, throttles))
-    },
+  const file = join(folder, 'upkeep.json')
+  return { read: () => read(file), write: (records) => write(file, [...records]) }
+}
+
+/** Releases 1.1.0 to 1.3.0 keep the pause and the limit of moves in a file of their own, but read them from either. */
+export async function mergeMovesFile(folder: string): Promise<void> {
+  const moves = join(folder, 'moves.json')
+  if (!existsSync(moves)) return
+  const store = adminStateFile(folder)
+  try {
+    await store.write([...(await store.read()), ...(await read(moves))])
+  } catch (err) {
+    // The records of a corrupt file come back with the other peers' pings.
+    if (!isClusterError(err, 'DATA_DAMAGED')) throw err
   }
+  await onDisk(moves, () => rm(moves))
 }
 
 const read = async (file: string): Promise<readonly AdminRecord[]> => (await readJson(file, content))?.notes ?? []

@@ -7,7 +7,7 @@ import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
 import type { CommonParts } from './common.ts'
 
 export interface CapacityInputs {
-  readonly ports: Pick<PeerPorts, 'ipfs' | 'logger' | 'trash' | 'sizes' | 'stateDisk' | 'freeBytes'>
+  readonly ports: Pick<PeerPorts, 'ipfs' | 'logger' | 'sizes' | 'stateDisk' | 'freeBytes'>
   readonly config: Pick<PeerSettings, 'tracker' | 'disk'>
   readonly common: CommonParts
 }
@@ -67,14 +67,13 @@ async function openAutoGc({ ports, common }: CapacityInputs): Promise<AutoGc | u
   const { settings, history, pinset, rawIpfs, clock, graceClock } = common
   if (!settings.autoGc || !rawIpfs.canAutoCollect()) {
     history.autoGc = undefined
-    await Promise.all([history.flush(), ports.trash?.destroy()])
+    await history.flush()
     return undefined
   }
   const { gracePeriodMs } = settings.history ?? defaultHistorySettings
   return AutoGc.open({
     history,
     state: pinset,
-    trash: ports.trash,
     gracePeriodMs,
     ipfs: rawIpfs,
     clock,

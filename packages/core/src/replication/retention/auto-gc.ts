@@ -10,7 +10,6 @@ import { type IpfsPort, isPinnedRecursively, isRootPinned } from '../../common/i
 import { isAhead } from '../../common/time.ts'
 import type { GracePeriod } from '../../storage/history/grace-periods.ts'
 import type { AutoGcState, History } from '../../storage/history/history.ts'
-import { migrateTrash, type TrashStore } from './former-trash.ts'
 
 /** A collection walks all pins, so removals wait for each other, and share this many collections per grace period. */
 const COLLECTIONS_PER_PERIOD = 8
@@ -19,7 +18,6 @@ const CHECK_MS = { min: 500, max: 60_000 }
 export interface AutoGcDeps {
   readonly history: History
   readonly state: Pick<StateReader, 'get'>
-  readonly trash: TrashStore | undefined
   readonly gracePeriodMs: number
   readonly ipfs: Pick<IpfsPort, 'repoStat' | 'pinLsCid' | 'blockSizes'>
   readonly clock: Pick<Clock, 'now'>
@@ -49,15 +47,12 @@ export class AutoGc {
 
   /** Call this before anything is stored or unpinned. Throws DISK_FAILED. */
   static async open(deps: AutoGcDeps): Promise<AutoGc> {
-    const { history, trash, ipfs } = deps
+    const { history, ipfs } = deps
     const isNew = history.autoGc === undefined
     history.autoGc ??= {}
-    const isMigrated = await migrateTrash({ ...deps, isNew })
     // A repository of unknown size counts as used, which only delays the first automatic collection.
-    if (isNew && !isMigrated && (await ipfs.repoStat().catch(() => undefined))?.repoSize !== 0n)
-      history.autoGc = afterOnePeriod(deps)
+    if (isNew && (await ipfs.repoStat().catch(() => undefined))?.repoSize !== 0n) history.autoGc = afterOnePeriod(deps)
     await history.flush()
-    await trash?.destroy()
     return new AutoGc(deps)
   }
 

@@ -30,6 +30,5 @@
 
 export { AutoGc } from './auto-gc.ts'
 export { type CollectDeps, type CollectOptions, collectBlocks } from './collect.ts'
-export type { TrashStore } from './former-trash.ts'
 export { hasContentToHandOver, ReplicaRetention } from './replicas.ts'
 export { isAnyCollectable } from './unconfirmed-blocks.ts'

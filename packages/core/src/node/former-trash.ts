@@ -3,10 +3,14 @@
  * That period began only when the one in the history had ended.
  */
 
-import type { Clock } from '@cluster/interface'
+import { existsSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { DataFolder } from '@cluster/interface'
 import type { Level } from '@cluster/pinset'
 import * as z from 'zod'
-import type { History } from '../../storage/history/history.ts'
+import { History, type HistoryDeps } from '../storage/history/history.ts'
+import { levelHistoryStores, plansIn } from '../storage/history/stores.ts'
 
 /** Sorts before every CID. */
 const META_KEY = Buffer.from('!')
@@ -19,32 +23,36 @@ const Meta = z.object({
   unknownAt: z.number().optional(),
 })
 
-export interface TrashStore {
-  /** Undefined if there is none. One that is corrupt or incomplete is opened empty. Throws DISK_FAILED. */
-  open(onLoss: (why: string) => void): Promise<Level | undefined>
-  destroy(): Promise<void>
+type Deps = Omit<HistoryDeps, 'stores'>
+
+/** Moves the trash into the history, if there is one. Repeating it after a crash only lengthens the periods. */
+export async function migrateTrash(data: Pick<DataFolder, 'path' | 'historyPath'>, deps: Deps): Promise<void> {
+  const folder = join(data.path, 'trash')
+  if (!existsSync(folder)) return
+  const destroy = () => rm(folder, { recursive: true, force: true })
+  // Opening the history deletes this marker. Without it, another release may have unpinned without updating the trash.
+  if (!existsSync(join(plansIn(data.historyPath), 'trash-is-complete'))) await destroy()
+  const history = await History.open({ ...deps, stores: levelHistoryStores(data.historyPath) })
+  try {
+    // A corrupt trash opens empty, like an incomplete one, and `AutoGc` then spares all blocks for one period.
+    await using trash = await levelHistoryStores(folder).open(() => {})
+    await copyDeadlines(trash, history, deps)
+  } finally {
+    await history.close()
+  }
+  await destroy()
 }
 
-interface Deps {
-  readonly history: History
-  readonly trash: TrashStore | undefined
-  /** Whether the history was last written without `auto_gc`, or by an earlier release. */
-  readonly isNew: boolean
-  readonly gracePeriodMs: number
-  readonly clock: Pick<Clock, 'now'>
-}
-
-/**
- * Gives each root a deadline that is no earlier than release 1.2.0 would have deleted it. Returns whether there was an
- * intact trash. Repeating it after a crash only lengthens the periods.
- */
-export async function migrateTrash({ history, trash, isNew, gracePeriodMs, clock }: Deps): Promise<boolean> {
+/** Gives each root a deadline that is no earlier than release 1.2.0 would have deleted it. */
+async function copyDeadlines(level: Level, history: History, { settings, clock }: Deps): Promise<void> {
+  const { gracePeriodMs } = settings
   const now = Math.round(clock.now())
-  await using level = await trash?.open(() => {})
-  if (level === undefined) return false
   const meta = metaOf(await level.get(META_KEY))
-  if (isNew || meta !== undefined) await lengthenPinned(history, (until) => Math.max(until, now) + gracePeriodMs)
-  if (meta === undefined) return false
+  if (history.autoGc === undefined || meta !== undefined)
+    await lengthenPinned(history, (until) => Math.max(until, now) + gracePeriodMs)
+  if (meta === undefined) return
+  // A crash leaves the trash incomplete, so every block is spared until all roots are copied.
+  history.autoGc = { notBefore: now + gracePeriodMs, dueAt: now + gracePeriodMs }
   // A root whose time is unreadable gets a whole period.
   const deadlineOf = (at: number) => now + gracePeriodMs - (Math.max(Math.floor(meta.now - at), 0) || 0)
   await using iterator = level.iterator({ gt: META_KEY })
@@ -55,7 +63,6 @@ export async function migrateTrash({ history, trash, isNew, gracePeriodMs, clock
   const notBefore = meta.unknownAt === undefined ? undefined : deadlineOf(meta.unknownAt)
   // The collection also frees what failed uploads have left.
   history.autoGc = { notBefore, dueAt: now + gracePeriodMs }
-  return true
 }
 
 async function lengthenPinned(history: History, later: (until: number) => number): Promise<void> {
