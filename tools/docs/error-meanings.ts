@@ -31,6 +31,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   FOLLOWER_MODE: 'the peer is in follower mode and rejects writes',
   NOT_ENOUGH_PEERS: "too few peers are available to meet the pin's minimum replication factor",
   ACCOUNTS_UNSUPPORTED: 'a member, a joining peer or the consensus mode does not support accounts',
+  OLD_RELEASE: 'a peer runs a release before the last one, and counts as down',
   RELEASE_UNKNOWN: 'a member is down, and no running member has recorded its release',
   ACCOUNT_NOT_FOUND: 'no account has this name',
   ACCOUNT_EXISTS: 'the account name is taken',

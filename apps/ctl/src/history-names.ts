@@ -1,23 +1,14 @@
 /** Finds the entries of the history that a CID or a name stands for, whether or not the pin still exists. */
 
-import type { HistoryEntry, HistoryFilter } from '@cluster/interface'
+import type { HistoryEntry } from '@cluster/interface'
 import { isCompleteCid } from '@cluster/interface'
-import { RestError } from '@cluster/rest-api/client'
 import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'
 import { resolveCid } from './pin-names.ts'
 
 async function entriesNamed({ client }: Session, name: string, operation?: string): Promise<readonly HistoryEntry[]> {
-  const read = async (filter: HistoryFilter) => {
-    const found: HistoryEntry[] = []
-    for await (const entry of client.history(filter)) if (entry.pin.name === name) found.push(entry)
-    return found
-  }
-  // Release 1.1.0 cannot filter by name.
-  return read({ name, operation }).catch((err: unknown) => {
-    if (err instanceof RestError && err.status === 400) return read({ operation })
-    throw err
-  })
+  const found = await Array.fromAsync(client.history({ name, operation }))
+  return found.filter(({ pin }) => pin.name === name)
 }
 
 /**

@@ -7,12 +7,9 @@ import { isRefusedOption } from './pin-search.ts'
 /** The most pins that a peer sorts. */
 export const LARGEST_MAX = 10_000
 
-/** The error for Go peers and releases before 1.2.0. */
+/** The error for Go peers. */
 const unsupported = (): RestError =>
-  new RestError(
-    501,
-    'the contacted peer cannot sort by size: it is a Go peer or an older release. Upgrade it, or select another peer with --host',
-  )
+  new RestError(501, 'the contacted peer cannot sort by size: it is a Go peer. Select another peer with --host')
 
 /** Lists the largest pins, and passes to `note` whatever makes that list incomplete. */
 export async function* largestPins(

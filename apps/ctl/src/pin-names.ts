@@ -67,7 +67,7 @@ export async function requestsNamed({ client, caller }: Connection, name: string
   return { account, requests, versions: requests.filter(({ keep }) => keep !== undefined) }
 }
 
-/** Like `requestsNamed`, but undefined in crdt mode, and for Go peers and releases before 1.0.0 (format 3). */
+/** Like `requestsNamed`, but undefined in crdt mode, and for Go peers. */
 export const requestsIfAny = (session: Connection, name: string) =>
   requestsNamed(session, name).catch((err: unknown): undefined => {
     if (!(err instanceof RestError && err.code === 'ACCOUNTS_UNSUPPORTED') && !isUnknownRoute(err)) throw err

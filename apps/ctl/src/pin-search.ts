@@ -22,7 +22,7 @@ export function refuseFilters(flags: SelectionFlagValues, args: readonly unknown
 }
 
 /**
- * Fails a listing if the peer has not searched. Release 0.0.0 ignores `search`, and releases up to 1.3.0 match any
+ * Fails a listing if the peer has not searched. Release 1.3.0 matches any
  * part of a CID. That shows in the first item that does not match.
  */
 export function checkSearch<T extends Pick<Pin, 'cid' | 'name' | 'metadata'>>(
@@ -35,14 +35,14 @@ export function checkSearch<T extends Pick<Pin, 'cid' | 'name' | 'metadata'>>(
       if (!pinHasText(item, search))
         throw new RestError(
           501,
-          'the contacted peer ignores --search, or matches it inside CIDs: it is an older release. Upgrade it, or select another peer with --host',
+          'the contacted peer matches --search inside CIDs: it runs release 1.3.0. Upgrade it, or select another peer with --host',
         )
       yield item
     }
   })()
 }
 
-/** Whether an error is how a Go peer or a release before 1.2.0 answers a list option that it does not know. */
+/** Whether an error is how a Go peer answers a list option that it does not know. */
 export const isRefusedOption = (err: unknown): err is RestError =>
   err instanceof RestError && [400, 501].includes(err.status)
 

@@ -7,7 +7,7 @@ import { ClientError } from './client-error.ts'
 import { quoted } from './pin-names.ts'
 import { contentOf } from './sources.ts'
 
-/** Returns the path that a CID, a path or a URL stands for. Older peers misread URLs. Throws ClientError. */
+/** Returns the path that a CID, a path or a URL stands for. Throws ClientError. */
 export const takedownPath = (text: string): string =>
   filePathArgument(takedownPathInUrl(text) ?? requiredArgument(text, 'a CID, a path or a URL'))
 

@@ -21,14 +21,14 @@ export async function requireRoute<T>(lack: string, call: Promise<T>): Promise<T
   }
 }
 
-/** Go peers and releases before 1.0.0 (format 3) do not count replicas. */
+/** Go peers do not count replicas. */
 export const requireReplicaCounts = <T>(call: Promise<T>): Promise<T> => requireRoute('does not count replicas', call)
 
-/** Go peers and releases before 1.0.0 (format 3) have no accounts. */
+/** Go peers have no accounts. */
 export const requireAccounts = <T>(call: Promise<T>): Promise<T> => requireRoute('has no accounts or named pins', call)
 
-/** Go peers and releases before 1.1.0 have no gateway. */
+/** Go peers have no gateway. */
 export const requireGateway = <T>(call: Promise<T>): Promise<T> => requireRoute('has no gateway', call)
 
-/** What Go peers and releases before 1.0.0 (format 3) lack, for `requireRoute`. */
+/** What Go peers lack, for `requireRoute`. */
 export const NO_HISTORY = 'keeps no history'

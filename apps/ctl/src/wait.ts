@@ -176,8 +176,8 @@ type Progress = Pick<Replication, 'confirmed' | 'required' | 'fault'>
 function pinProgress(info: GlobalPinInfo, { limit = 0, minimum }: WaitOptions): Progress {
   const replicas = replicasIn(info)
   const wanted = limit < 0 ? replicas.length : limit || (isEverywhere(info) ? -1 : minimum)
-  // Go peers and releases before 1.2.0 give no verdict. Nor does an account get one, which sees the cluster as one
-  // peer. A verdict that requires less than the minimum is about an older pin of the CID.
+  // Go peers give no verdict. Nor does an account get one, which sees the cluster as one peer. A verdict that requires
+  // less than the minimum is about an older pin of the CID.
   const { replication: verdict } = info
   const isUsable = limit === 0 && verdict !== undefined && verdict.required >= minimum
   const replication = isUsable ? verdict : replicationOf(Math.min(wanted, info.peerMap.size), replicas)

@@ -64,8 +64,6 @@ it('a URL is one takedown, with a warning if the peer finds no site, no file or 
   expect((await add()).stderr).toContain('found no site')
   block.mockResolvedValueOnce({ ...found, files: [] })
   expect((await add()).stderr).toContain('no content at this path')
-  block.mockResolvedValueOnce({ ...found, files: [CID], outdatedPeers: ['peer1', 'peer2'] })
-  expect((await add()).stderr).toContain('a gateway on peer1, peer2 may still serve')
 })
 
 it('paths are blocked and unblocked, and none if one is invalid', async () => {

@@ -4,7 +4,7 @@ import { OTHER, startCluster } from './server.ts'
 
 const NONE = { pins: 0, bytes: 0 }
 const PROGRESS = { bytesLeft: 900e6, bytesPerSecond: 10e6, secondsLeft: 90, isPaused: false }
-const IDLE = { copying: NONE, waiting: NONE, bytesLeft: 0, isPaused: false, ignoredBy: [] }
+const IDLE = { copying: NONE, waiting: NONE, bytesLeft: 0, isPaused: false }
 const BUSY = { ...IDLE, ...PROGRESS, copying: { pins: 1, bytes: 100e6 }, waiting: { pins: 8, bytes: 800e6 } }
 const PAUSED = 'moves are paused: waiting for `ipfs-cluster-ctl moves resume`\n'
 
@@ -15,14 +15,13 @@ async function serve(methods: object) {
 }
 
 it('moves prints the bytes and the time left', async () => {
-  const run = await serve({ moves: async () => ({ ...BUSY, limit: 20e6, ignoredBy: [OTHER] }) })
+  const run = await serve({ moves: async () => ({ ...BUSY, limit: 20e6 }) })
   expect((await run('moves')).stdout).toBe(`Copying: 1 pin (100 MB)
 Waiting: 8 pins (800 MB)
 Rate: 10 MB/s
 Time left: 1m30s
 Limit: 20 MB/s
 Paused: no
-WARNING: the pause and the limit are ignored by ${OTHER}, because of an earlier release
 `)
   expect(JSON.parse((await run('--enc', 'json', 'moves')).stdout)).toMatchObject({ bytes_left: 900e6, limit: 20e6 })
 })

@@ -86,6 +86,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   FOREIGN_PAGE: EXIT.refused,
   ACCESS_DENIED: EXIT.refused,
   ACCOUNTS_UNSUPPORTED: EXIT.refused,
+  OLD_RELEASE: EXIT.refused,
   RELEASE_UNKNOWN: EXIT.refused,
   ACCOUNT_NOT_FOUND: EXIT.refused,
   ACCOUNT_EXISTS: EXIT.refused,

@@ -27,14 +27,11 @@ export function ifUnchanged(seen: Seen, command: Command, { ignoresTime = false 
   return { ...command, precondition: expected }
 }
 
-/**
- * The command is refused with NAME_CHANGED unless the name has exactly these versions. A leader of 1.2.0 cannot check
- * that. With `isRequired`, it gets a precondition that never holds, and so refuses the command with BAD_REQUEST.
- */
-export function ifSameVersions(seen: z.infer<typeof seenVersions>, command: Command, { isRequired = false } = {}) {
-  const impossible: Precondition = { account: seen.account, id: '0'.repeat(32), options: '' }
-  return { ...command, preconditionOfName: seen, ...(isRequired && { precondition: impossible }) }
-}
+/** The command is refused with NAME_CHANGED unless the name has exactly these versions. */
+export const ifSameVersions = (seen: z.infer<typeof seenVersions>, command: Command) => ({
+  ...command,
+  preconditionOfName: seen,
+})
 
 const checkOfVersions =
   ({ account, name, versions }: z.infer<typeof seenVersions>) =>

@@ -1,5 +1,5 @@
 /**
- * The provider's calls that Go peers or earlier releases lack, and what stands in for them. Most of them go to peers
+ * The provider's calls that Go peers lack, and what stands in for them. Most of them go to peers
  * that are not members yet, or no longer, so the reply decides rather than a record of releases.
  */
 
@@ -25,7 +25,7 @@ export const clusterIdOf = (
 ): Promise<string | undefined> =>
   ifSupported(within(clock, RPC_TIMEOUT_MS, { signal }, (call) => remote.clusterId(peer, call)))
 
-/** Go peers and release 0.0.0 cannot compare pinsets. */
+/** Go peers cannot compare pinsets. */
 export const pinsetPointOf = async (
   remote: Pick<RaftRemote, 'comparePinset'>,
   peer: PeerId,
@@ -45,15 +45,11 @@ export async function readIndexOf(
   return index
 }
 
-/**
- * A peer's reply about its vote, if it has one. Go peers lack the handshake, and releases before 1.0.0 (format 3) lack it
- * or reject this message.
- */
-export const voterReplyOf = (handshake: Promise<string>): Promise<string | undefined> =>
-  ifSupported(handshake).catch((err: unknown) => (isClusterError(err, 'BAD_REQUEST') ? undefined : Promise.reject(err)))
+/** A peer's reply about its vote. Go peers lack the handshake. */
+export const voterReplyOf = (handshake: Promise<string>): Promise<string | undefined> => ifSupported(handshake)
 
 /**
- * Waits until a peer requires credentials, if it can. One without accounts cannot. One that already serves a second
+ * Waits until a peer requires credentials, if it can. A Go peer cannot. One that already serves a second
  * cluster refuses, but needs this peer's status to give that cluster up.
  */
 export const credentialsRequiredIfAble = (call: Promise<void>): Promise<void> =>

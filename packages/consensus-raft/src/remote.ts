@@ -9,10 +9,7 @@ export interface RaftRemote {
   comparePinset(peer: PeerId, ours: PinsetPoint, options?: AbortOptions): Promise<PinsetPoint>
   logPin(leader: PeerId, pin: Pin, options?: LogOptions): Promise<void>
   logUnpin(leader: PeerId, pin: Pin, options?: LogOptions): Promise<void>
-  /**
-   * Resolves to the log index of the last entry, or to undefined if the leader is a Go peer or a release before
-   * 1.0.0 (format 3).
-   */
+  /** Resolves to the log index of the last entry, or to undefined if the leader is a Go peer. */
   logEntries(leader: PeerId, entries: readonly Uint8Array[], options?: AbortOptions): Promise<number | undefined>
   /** Without these two, the cluster cannot have accounts. */
   logCommands?(
@@ -20,8 +17,7 @@ export interface RaftRemote {
     commands: readonly string[],
     options?: AbortOptions,
   ): Promise<{ readonly index: number; readonly outcomes: readonly string[] }>
-  accountSupport?(peer: PeerId, options?: AbortOptions): Promise<'supported' | 'earlier' | 'go'>
-  /** The latest version of the accounts that a peer supports. Without this method, the cluster stays at version 1. */
+  /** The latest version of the accounts that a peer supports. It is 0 for a Go peer. */
   accountsVersion?(peer: PeerId, options?: AbortOptions): Promise<number>
   addPeer(leader: PeerId, added: PeerId, options?: AbortOptions): Promise<void>
   rmPeer(leader: PeerId, removed: PeerId, options?: AbortOptions): Promise<void>

@@ -44,6 +44,7 @@ export const ERROR_DATA = {
     refused: z.array(z.object({ peer: z.string(), why: z.string() })),
   }),
   ACCOUNTS_UNSUPPORTED: z.object({ why: z.string() }),
+  OLD_RELEASE: z.object({ peers: z.array(z.string()) }),
   RELEASE_UNKNOWN: z.object({ peers: z.array(z.string()) }),
   ACCOUNT_NOT_FOUND: z.object({ account: z.string() }),
   ACCOUNT_EXISTS: z.object({ account: z.string() }),

@@ -153,6 +153,12 @@ export const ERRORS: ErrorTable = {
     text: ({ why }) => why,
     fix: 'accounts and named pins need raft, and members that all run a release that supports them. Upgrade, start or remove any peers named',
   },
+  OLD_RELEASE: {
+    // The old peer and ctl show only the message.
+    text: ({ peers }) =>
+      `${peers.join(', ')} ${peers.length === 1 ? 'runs' : 'run'} a release before 1.3.0, which cannot share a cluster with 2.0.0: upgrade all peers to 1.3.0 first, or stop all peers and upgrade them together`,
+    fix: 'upgrade or stop the peers named. A peer whose start has failed with this error can run its former release again',
+  },
   RELEASE_UNKNOWN: {
     text: ({ peers }) =>
       `cannot start using accounts or named pins: no running member knows whether ${peers.join(', ')} can apply them`,

@@ -153,8 +153,6 @@ export type Takedown = {
   readonly site?: { readonly account: string; readonly name: string } | undefined
   /** The CIDs that the site had at the path, which are blocked wherever they appear. */
   readonly files?: readonly CidText[] | undefined
-  /** Only from `block`: the IDs of the members whose release applies just a part of this takedown. */
-  readonly outdatedPeers?: readonly string[] | undefined
   /** Only from `unblock`: a path of the same content that another takedown or a list blocks. */
   readonly stillBlocked?: string | undefined
 } & (

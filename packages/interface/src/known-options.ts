@@ -64,7 +64,6 @@ const RESULT_KEYS: Keys<SizedPin> & Keys<GlobalPinInfo> & Keys<AddedOutput> = {
   replicas: true,
   replication: true,
   bytes: true,
-  existed: true,
   kept: true,
   keptName: true,
   version: true,

@@ -1,5 +1,3 @@
-import type { PeerId } from './pin.ts'
-
 /** How much is left to copy. Pins of unknown size count with the average size of the others. */
 export interface MoveProgress {
   /** A pin counts in full until its new replica is complete. */
@@ -25,6 +23,4 @@ export interface Moves extends MoveProgress {
   waiting: MoveCount
   /** The limit in bytes per second. Missing if there is none. */
   limit?: number
-  /** The peers that move pins, but run a release before 1.1.0, which ignores the pause or the limit that is set. */
-  ignoredBy: readonly PeerId[]
 }

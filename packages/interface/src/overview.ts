@@ -61,7 +61,7 @@ export interface PeerOverview {
   readonly freeBytes: bigint | undefined
   /** The URLs of the peer's dashboard. Some may only work from the peer's own machine. */
   readonly dashboards: readonly string[]
-  /** Missing for an unreachable peer, a Go peer or a release before 1.1.0, as is `alerts`. */
+  /** Missing for an unreachable peer, a Go peer, as is `alerts`. */
   readonly scrub?: ScrubStatus
   /** True if the peer's IPFS node serves no strangers. For a peer that is down, this is what it last reported. */
   readonly refusesStrangers?: boolean

@@ -186,9 +186,9 @@ export interface RepoGc {
   /** Number of removed blocks beyond those listed in `keys`. */
   more: number
   error: string
-  /** Set if the collection was forced. Go peers and releases before 1.1.0 run an ordinary one instead. */
+  /** Set if the collection was forced. Go peers run an ordinary one instead. */
   isForced?: true
-  /** By how much the repository has shrunk. Go peers and releases before 1.2.0 do not report it. */
+  /** By how much the repository has shrunk. Go peers do not report it. */
   freedBytes?: number | undefined
   /** The approximate size of the removed content that stays pinned for its grace period, if there is any. */
   heldBytes?: number | undefined

@@ -621,8 +621,6 @@ export interface AddedOutput {
   bytes: bigint | undefined
   size: bigint | undefined
   allocations: readonly PeerId[] | undefined
-  /** Only for the temporary uploads of ctl 1.1.0 and 1.2.0: set on an extra, last output if the root had a pin. */
-  existed?: true
   /** Set on the last output if the root had a pin, which has kept options that differ from those of the upload. */
   kept?: string
   /** With `kept`, if the name of the upload has not taken effect: the name that the pin has. */
@@ -650,7 +648,7 @@ export type UploadPart =
   /** Blocks of this total size were left out. */
   | { readonly type: 'skipped'; readonly bytes: number }
   /** An item for the response, which the peer completes with the allocations. */
-  | { readonly type: 'output'; readonly output: Omit<AddedOutput, 'allocations' | 'existed' | 'kept' | 'version'> }
+  | { readonly type: 'output'; readonly output: Omit<AddedOutput, 'allocations' | 'kept' | 'version'> }
   /** The last part, without which nothing is pinned. */
   | { readonly type: 'end'; readonly roots: readonly CidText[] }
 

@@ -242,7 +242,7 @@ export class KuboConnector implements IpfsConnector {
     if (state === 'unpinned' && maxDepth === 0) state = await this.#proxiedPin(cid, -1, options)
     if (state === undefined || state === 'stored') return
     if (state !== 'unknown') throw notStored(cid)
-    const why = `the IPFS proxy at ${this.#config.node_multiaddress} does not say whether its cluster holds ${cid}. That needs release 1.2.0 or later there, and an unsharded pin: upgrade the proxy's peer, or allocate the pin to another peer`
+    const why = `the IPFS proxy at ${this.#config.node_multiaddress} does not say whether its cluster holds ${cid}. A Go peer never does, and no peer does for a sharded pin: replace the proxy's peer, or allocate the pin to another peer`
     throw new ClusterError('IPFS_FAILED', { why })
   }
 

@@ -294,7 +294,6 @@ export const busyCluster = async (): Promise<BusyCluster> => {
       waiting: { pins: 3, bytes: 4 },
       ...PROGRESS,
       limit: 5,
-      ignoredBy: [OTHER],
     }),
     async movesPause() {},
     async movesResume() {},

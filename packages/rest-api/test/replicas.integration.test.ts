@@ -28,7 +28,6 @@ test('the progress of moves reaches the client', async () => {
     ...PROGRESS,
     waiting: { pins: 3, bytes: 4 },
     limit: 5,
-    ignoredBy: [OTHER],
   })
   const streams: AsyncIterable<object>[] = [client.peerRemoval(OTHER), client.peerDrain(OTHER), client.rebalance()]
   for (const stream of streams) expect((await Array.fromAsync(stream))[0]).toMatchObject({ progress: PROGRESS })

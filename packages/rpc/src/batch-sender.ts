@@ -1,15 +1,10 @@
-import { type AbortOptions, type Clock, isClusterError, type PeerId } from '@cluster/interface'
+import type { AbortOptions, PeerId } from '@cluster/interface'
 import { type BatchedCall, Batches } from '@cluster/runtime'
 import { BATCH_CALLS_MAX, BATCH_MARK, BATCHED_BYTES_MAX, batchMethod } from './batch.ts'
 import type { UnaryMethod } from './methods.ts'
 import type { OutgoingCall } from './outgoing-call.ts'
-import { NOT_FOUND, remoteError } from './remote-error.ts'
+import { remoteError } from './remote-error.ts'
 
-/**
- * How long to send calls one by one to a peer that has rejected a batch, as peers of releases before 1.0.0 do. After
- * this time, batching is tried again, in case the peer was upgraded.
- */
-const RETRY_BATCHES_MS = 60_000
 /** What a message has left for its arguments, each of which takes up to 5 bytes for its length, as does their list. */
 const ARGS_BYTES_MAX = batchMethod.argBytesMax - 5 * (BATCH_CALLS_MAX + 1)
 
@@ -23,15 +18,11 @@ type Open = (peer: PeerId, name: string, options: AbortOptions) => Promise<Outgo
 
 /** Groups calls into batches if they go to the same peer and the same method. */
 export class BatchSender {
-  readonly #clock: Clock
   readonly #open: Open
   /** Keyed by peer, then by method name. */
   readonly #batches = new Map<PeerId, Map<string, Batches<unknown, unknown>>>()
-  /** Until when to send single calls, by peer and method. Releases before 1.2.0 accept batches of fewer methods. */
-  readonly #refusedUntil = new Map<Target, number>()
 
-  constructor(clock: Clock, open: Open) {
-    this.#clock = clock
+  constructor(open: Open) {
     this.#open = open
   }
 
@@ -52,11 +43,10 @@ export class BatchSender {
 
   async #send(target: Target, calls: readonly Call[], options: AbortOptions): Promise<void> {
     const { method } = target
-    const canBatch = calls.length > 1 && (this.#refusedUntil.get(target) ?? 0) <= this.#clock.monotonic()
     let batch = new Map<Call, Uint8Array>()
     let bytes = 0
     for (const call of calls) {
-      const encoded = canBatch ? encodedIfSmall(method, call.arg) : undefined
+      const encoded = calls.length > 1 ? encodedIfSmall(method, call.arg) : undefined
       if (encoded === undefined) {
         void this.#sendAlone(target, call, options)
         continue
@@ -77,12 +67,7 @@ export class BatchSender {
     try {
       await this.#sendTogether(target, batch, options)
     } catch (err) {
-      const isRefused = isClusterError(err, 'RPC_FAILED') && err.data.why.startsWith(NOT_FOUND)
-      if (isRefused) this.#refusedUntil.set(target, this.#clock.monotonic() + RETRY_BATCHES_MS)
-      for (const call of batch.keys()) {
-        if (isRefused) void this.#sendAlone(target, call, options)
-        else call.reject(err)
-      }
+      for (const call of batch.keys()) call.reject(err)
     }
   }
 

@@ -60,7 +60,7 @@ export class RpcClient<M extends Methods> {
     const { protocol, clock } = this.#deps
     this.#unary = this.#callDeps(this.#limiters.unary, new StreamPool(keptProtocol(protocol), clock))
     this.#streamingPool = new StreamPool(keptStreamingProtocol(protocol), clock)
-    this.#batches = new BatchSender(clock, this.#openUnary)
+    this.#batches = new BatchSender(this.#openUnary)
   }
 
   async call<K extends UnaryName<M>>(

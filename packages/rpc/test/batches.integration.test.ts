@@ -8,14 +8,14 @@ import { type CallOptions, RpcClient, RpcServer, streamOpener, unary } from '../
 import { collect, PROTOCOL } from './echo.ts'
 import { nodes } from './nodes.ts'
 
-const upper = (isBatched: boolean, sizes = {}) =>
-  unary({ arg: text(), reply: text(), access: 'trusted', isBatched, argBytesMax: 20_000, ...sizes })
+const upper = (sizes = {}) =>
+  unary({ arg: text(), reply: text(), access: 'trusted', isBatched: true, argBytesMax: 20_000, ...sizes })
 
-async function pair({ knowsBatches = true, isOurs = true, isTrusted = true, sizes = {} } = {}) {
+async function pair({ isOurs = true, isTrusted = true, sizes = {} } = {}) {
   const [local, remote] = await nodes(2)
   if (local === undefined || remote === undefined) throw new Error('two nodes are needed')
   const seen = { messages: 0, args: [] as string[], hanging: [] as AbortSignal[] }
-  const methods = { 'Echo.Upper': upper(knowsBatches, sizes) }
+  const methods = { 'Echo.Upper': upper(sizes) }
   const server = new RpcServer({
     libp2p: remote,
     protocol: PROTOCOL,
@@ -38,7 +38,7 @@ async function pair({ knowsBatches = true, isOurs = true, isTrusted = true, size
   })
   const clock = new VirtualClock()
   const client = new RpcClient({
-    methods: { 'Echo.Upper': upper(true, sizes) },
+    methods: { 'Echo.Upper': upper(sizes) },
     protocol: PROTOCOL,
     openStream: streamOpener({ libp2p: local }),
     speaks: () => isOurs,
@@ -46,8 +46,7 @@ async function pair({ knowsBatches = true, isOurs = true, isTrusted = true, size
   })
   const call = (arg: string, options?: CallOptions) => client.call(remote.peerId.toString(), 'Echo.Upper', arg, options)
   const all = (...args: string[]) => Promise.all(args.map((arg) => call(arg).catch((err: ClusterError) => err.code)))
-  const upgrade = () => Object.assign(methods, { 'Echo.Upper': upper(true) })
-  return { call, all, seen, server, clock, upgrade }
+  return { call, all, seen, server, clock }
 }
 
 test('a hundred calls in one event-loop iteration need two messages, and each gets its own reply', async () => {
@@ -63,14 +62,11 @@ test('an error, or an argument that is too large, fails only its own call', asyn
   expect(outcomes).toEqual(['A', 'BUSY', 'X'.repeat(10_000), 'RPC_FAILED', 'B'])
 })
 
-test.each([
-  ['fill as few messages as they can', true, 2],
-  ['reach a peer of an earlier release', false, 5],
-])('arguments up to the limit of their method %s', async (_, knowsBatches, messages) => {
-  const { all, seen } = await pair({ knowsBatches, sizes: { argBytesMax: 400_000, batchedBytesMax: 400_000 } })
+test('arguments up to the limit of their method fill as few messages as they can', async () => {
+  const { all, seen } = await pair({ sizes: { argBytesMax: 400_000, batchedBytesMax: 400_000 } })
   const args = [...'abcde'].map((letter) => letter.repeat(300_000))
   expect((await all(...args)).map((reply) => reply.slice(-2))).toEqual(['AA', 'BB', 'CC', 'DD', 'EE'])
-  expect(seen.messages).toBe(messages)
+  expect(seen.messages).toBe(2)
 })
 
 test('a hanging call does not block the others, and is cancelled when its caller aborts', async () => {
@@ -104,21 +100,9 @@ test('a Go peer gets single calls', async () => {
   expect(seen.messages).toBe(2)
 })
 
-test('a peer of an earlier release gets each call once, and batches again after a minute', async () => {
-  const { all, seen, clock, upgrade } = await pair({ knowsBatches: false })
-  expect(await all('a', 'b')).toEqual(['A', 'B'])
-  expect(seen.args.toSorted()).toEqual(['a', 'b'])
-  upgrade()
-  await all('c', 'd')
-  expect(seen.messages).toBe(4)
-  await clock.advance(60_000)
-  await all('e', 'f')
-  expect(seen.messages).toBe(5)
-})
-
 test('a large reply ends its message, so that it need not wait for the next one', async () => {
   const args = ['1', '70000', '70000', '1', '1'].map((size) => text().encode(size))
-  const messages = await collect(outcomesOf(upper(true), args, async (size) => 'x'.repeat(Number(size))))
+  const messages = await collect(outcomesOf(upper(), args, async (size) => 'x'.repeat(Number(size))))
   expect(messages.map(({ length }) => length)).toEqual([2, 1, 2])
 })
 
@@ -129,7 +113,7 @@ test('each call has exactly one outcome, for any argument bytes', async () => {
   )
   await fc.assert(
     fc.asyncProperty(fc.array(arg), async (args) => {
-      const outcomes = (await collect(outcomesOf(upper(true), args, async (value) => value))).flat()
+      const outcomes = (await collect(outcomesOf(upper(), args, async (value) => value))).flat()
       expect(outcomes.map(({ index }) => index).sort((a, b) => a - b)).toEqual([...args.keys()])
     }),
   )

@@ -2,7 +2,7 @@ import type { RemotePeers } from '@cluster/core'
 import { type AbortOptions, type PeerId, type Pin, type Replica, replicaOf } from '@cluster/interface'
 import { ifSupported } from '@cluster/rpc'
 
-/** Yields the state of each pin on a peer. Go peers and releases before 1.0.0 (format 3) only report one at a time. */
+/** Yields the state of each pin on a peer. Go peers only report one at a time. */
 export async function* replicaStates(
   remote: Required<Pick<RemotePeers, 'progress' | 'status'>>,
   peer: PeerId,

@@ -8,13 +8,11 @@ import { accountDetailsText, accountText, removalText, whoAmIText } from '../for
 import { escapeForTerminal } from '../format/escape.ts'
 import { countOf } from '../format/human.ts'
 import { quotaFlags, quotaOf } from '../quota-flags.ts'
-import { requireAccounts, requireRoute } from '../unknown-route.ts'
+import { requireAccounts } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 
 const { codec } = ROUTES.account.answer
 const nameOf = (name: string | undefined): string => requiredArgument(name, 'the name of an account')
-/** Go peers and releases before 1.1.0 cannot suspend accounts. */
-const requireSuspension = <T>(call: Promise<T>): Promise<T> => requireRoute('cannot suspend accounts', call)
 
 abstract class AccountCommand extends BaseCommand {
   static override argsUsage = '<name>'
@@ -126,7 +124,7 @@ $ ipfs-cluster-ctl accounts suspend alice`
     const { args, flags } = await this.parse(AccountsSuspend)
     const name = nameOf(args.name)
     const { client, out } = await this.session(flags)
-    out.value(await requireSuspension(client.suspendAccount(name)), codec, accountText)
+    out.value(await requireAccounts(client.suspendAccount(name)), codec, accountText)
   }
 }
 
@@ -141,7 +139,7 @@ $ ipfs-cluster-ctl accounts resume alice`
     const { args, flags } = await this.parse(AccountsResume)
     const name = nameOf(args.name)
     const { client, out } = await this.session(flags)
-    out.value(await requireSuspension(client.resumeAccount(name)), codec, accountText)
+    out.value(await requireAccounts(client.resumeAccount(name)), codec, accountText)
   }
 }
 

@@ -6,7 +6,7 @@ import { ClientError } from '../client-error.ts'
 import { requireRoute } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 
-/** What Go peers and release 0.0.0 lack, for `requireRoute`. */
+/** What Go peers lack, for `requireRoute`. */
 const NO_BACKUPS = 'cannot create backups'
 
 export class Backup extends BaseCommand {

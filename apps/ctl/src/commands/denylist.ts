@@ -100,10 +100,8 @@ $ ipfs-cluster-ctl denylist rm --list badbits`
   }
 }
 
-function* shortfallsOf({ site, files = [], outdatedPeers = [] }: Takedown): Iterable<string> {
+function* shortfallsOf({ site, files = [] }: Takedown): Iterable<string> {
   if (site === undefined)
-    yield "the peer found no site at this host, so no other host and no CID is blocked. Fix: check the host, and use a peer that runs the site's gateway and is newer than 1.1.0"
+    yield "the peer found no site at this host, so no other host and no CID is blocked. Fix: check the host, and use a peer that runs the site's gateway"
   else if (files.length === 0) yield 'the site has no content at this path, so only the path is blocked'
-  if (outdatedPeers.length > 0)
-    yield `a gateway on ${outdatedPeers.join(', ')} may still serve this path at another address or in another version, because release 1.1.0 blocks only one CID or URL. Fix: upgrade those peers, or turn their gateways off`
 }

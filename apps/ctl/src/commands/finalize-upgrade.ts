@@ -24,7 +24,7 @@ the command asks for confirmation. It is safe to repeat.`
     const confirm = flags.yes ? undefined : terminalConfirm()
     if (confirm !== undefined && !(await confirm('Switch to the latest data format? This cannot be undone.')))
       throw new ClientError('', 'cancelled: nothing was changed')
-    // Go peers and releases before 1.2.0 lack the route.
+    // Go peers lack the route.
     const result = await requireRoute('cannot finalize an upgrade', client.finalizeUpgrade())
     out.value(result, ROUTES.finalizeUpgrade.answer.codec, ({ hasSwitched, backup }) =>
       hasSwitched

@@ -4,7 +4,7 @@ import { RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { requiredArgument } from '../arguments.ts'
 import { ClientError, DownloadError, EXIT } from '../client-error.ts'
-import { entriesAt, treeAt } from '../download/tree.ts'
+import { treeAt } from '../download/tree.ts'
 import { REPAIR_FIX } from '../download/unsaved.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { humanBytes } from '../format/human.ts'
@@ -46,11 +46,12 @@ To list the pins of the cluster, use "pin ls".`
     const session = await this.session(flags)
     const { client, out } = session
     const { path, reading } = await contentOf(session, text, flags)
-    const listed = flags.recursive ? treeAt(client, path, { skipsUnreadable: true }) : entriesAt(client, path)
+    const options = { skipsUnreadable: true }
+    const listed = flags.recursive ? treeAt(client, path, options) : client.folder(path, options)
     const faults = { count: 0 }
     const entries = readable(listed, faults)
     const format = (flags.long ?? process.stdout.isTTY) ? longText : entryText
-    // Go peers and release 0.0.0 lack the route.
+    // Go peers lack the route.
     await requireRoute(
       `cannot list directories${flags.recursive ? ' recursively' : ''}`,
       reading(() => out.stream(entries, ROUTES.folder.answer.codec, format)),

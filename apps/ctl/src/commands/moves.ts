@@ -4,7 +4,7 @@ import type { Moves as Status } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { ClientError, EXIT } from '../client-error.ts'
 import { countOf } from '../format/human.ts'
-import { ignoredText, movesText, pausedText, progressText } from '../format/moves.ts'
+import { movesText, pausedText, progressText } from '../format/moves.ts'
 import { bytesOf } from '../quota-flags.ts'
 import { requireRoute } from '../unknown-route.ts'
 import { type ProgressView, watch } from '../watch.ts'
@@ -12,12 +12,12 @@ import { BaseCommand } from './base-command.ts'
 
 const POLL_MS = 1_000
 
-/** Go peers and releases before 1.1.0 lack the routes for moves. */
+/** Go peers lack the routes for moves. */
 const requireMoves = <T>(call: Promise<T>): Promise<T> => requireRoute('cannot report, pause or limit moves', call)
 
 const VIEW: ProgressView<Status> = {
   line: (moves) => `copying ${countOf(moves.copying.pins, 'pin')}, ${moves.waiting.pins} waiting${progressText(moves)}`,
-  notices: (moves) => [moves.waiting.pins > 0 ? pausedText(moves) : '', ignoredText(moves)],
+  notices: (moves) => [moves.waiting.pins > 0 ? pausedText(moves) : ''],
   isFinal: ({ copying, waiting }) => copying.pins + waiting.pins === 0,
 }
 

@@ -89,8 +89,7 @@ content is replicated, except for pins that have expired or that --merge leaves 
     const session = await this.session(flags)
     const { client, out } = session
     await using input = await openRereadable(args.file).catch(unreadable)
-    // Verify the whole backup before sending it. Peers running release 1.0.0 (format 2) apply each pin as they read it,
-    // so they would restore part of a corrupt backup.
+    // Check the whole backup before sending it. The questions below need its trailer.
     const trailer = await checkBackup(input.read(), input.name).catch(unreadable)
     if (!flags.merge) await warnIfOtherCluster(client, trailer)
     const isDryRun = flags['dry-run']
@@ -123,8 +122,8 @@ content is replicated, except for pins that have expired or that --merge leaves 
       })
       if (hasAdded && !isDryRun && !waits) process.stderr.write(`${PINS_ONLY}\n`)
     }
-    // Go peers and release 0.0.0 cannot restore, and releases before 1.2.0 cannot merge.
-    await requireRoute(`does not support restore${flags.merge ? ' --merge' : ''}`, restore())
+    // Go peers cannot restore.
+    await requireRoute('does not support restore', restore())
     if (!waits) return
     const { waitForContent } = await import('../restored-content.ts')
     await waitForContent(client, input.read(), { skipped, timeoutMs: flags['wait-timeout'] ?? 0 })
@@ -151,7 +150,7 @@ async function warnIfOtherCluster(client: RestClient, trailer: BackupTrailer): P
   )
 }
 
-/** Whether the peer keeps a history. Go peers and releases before 1.0.0 (format 3) do not. */
+/** Whether the peer keeps a history. Go peers do not. */
 async function keepsHistory(client: RestClient): Promise<boolean> {
   try {
     await Array.fromAsync(client.operations({ limit: 1 }))

@@ -97,10 +97,7 @@ fails, it prints the cause, and the exit code is 1.`
     }
     // Fail if the contacted peer does not support replica counts. Such a peer would not apply the replica filters
     // correctly, and an empty result would wrongly suggest that all pins are healthy.
-    const counts = condition && (await requireReplicaCounts(client.replicaHealth()))
-    // Releases before 1.1.0 count neither degraded nor misplaced pins.
-    if ((isDegraded || isMisplaced) && counts?.degraded === undefined)
-      throw new ClientError('', `the peer runs an earlier release, which does not count ${condition} pins: upgrade it`)
+    if (condition) await requireReplicaCounts(client.replicaHealth())
     const columns = isTable(out, flags) ? statusColumns({ hasAllPeers: !local && filter === 0 }) : undefined
     const isWholeList = cids.length === 0 && !isUnderReplicated && condition === undefined
     const list = (more = {}) => statuses(client, cids, filter, { ...options, ...more })

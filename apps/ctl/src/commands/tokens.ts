@@ -6,7 +6,7 @@ import { ClientError } from '../client-error.ts'
 import { listedTokenText, tokenText } from '../format/accounts.ts'
 import { escapeStrings } from '../format/escape.ts'
 import { bytesOf } from '../quota-flags.ts'
-import { requireAccounts, requireRoute } from '../unknown-route.ts'
+import { requireAccounts } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 
 const { codec } = ROUTES.revokeToken.answer
@@ -76,11 +76,10 @@ $ ipfs-cluster-ctl tokens create --upload --max-bytes 10MB --expire-in 5m`
     const who = await requireAccounts(caller())
     const own = who?.isAdministrator ? undefined : who?.token
     const options = { account: accountOf(args.account ?? flags.account ?? own?.account), expiresAt, label }
-    // Releases before 1.1.0 have no upload tokens.
     const created =
       maxBytes === undefined
         ? await requireAccounts(client.createToken({ ...options, scopes: scopes ?? own?.scopes ?? DEFAULT_SCOPES }))
-        : await requireRoute('has no upload tokens', client.createUploadToken({ ...options, maxBytes }))
+        : await requireAccounts(client.createUploadToken({ ...options, maxBytes }))
     out.value(created, ROUTES.createToken.answer.codec, ({ token }) => token)
     if (!out.isJson)
       process.stderr.write(

@@ -27,7 +27,7 @@ A name or a CID stands for the latest operation that removed or changed that pin
 
 Garbage collection may have deleted the content since. The command asks the peers, and
 lists each pin whose content is gone, or can only be on a peer that does not respond.
-That can take as long as reading the content. Go peers and releases up to 1.1.0 cannot
+That can take as long as reading the content. Go peers cannot
 check theirs, which causes only a warning.
 
 The exit code is 0 only if every pin of the operation is back: none has failed, is missing
@@ -73,10 +73,7 @@ async function undo(session: Session, text: string, isDryRun: boolean): Promise<
       ' Such a pin is listed again, and waits for its content: add the same files again, or remove it with "pin rm".'
     note(found.gone, `is not in the cluster: it was deleted, or never fetched.${isDryRun ? '' : waiting}`)
     note(found.unknown, 'was not found. Run the command again when all peers and their IPFS nodes are up.')
-    note(
-      found.unchecked,
-      'may be on a Go peer or an earlier release, which cannot check it. "status" shows whether it is pinned again.',
-    )
+    note(found.unchecked, 'may be on a Go peer, which cannot check it. "status" shows whether it is pinned again.')
   }
 }
 

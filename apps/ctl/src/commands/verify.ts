@@ -67,7 +67,6 @@ async function shortageOf(
     return replicas && replicaShortage(cid, replicas)
   }
   try {
-    // A release before 1.2.0 can only count all pins, including the new ones.
     return replicaShortages(counted ?? (await client.replicaHealth()))
   } catch (err) {
     if (err instanceof RestError && NOT_SUPPORTED.includes(err.status)) return undefined

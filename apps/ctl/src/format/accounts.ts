@@ -89,7 +89,6 @@ export function requestText(request: PinRequest): string {
     `Created: ${timeText(dateOf(request))}`,
     ...(size === undefined ? [] : [sizeText(size)]),
     ...(keep === undefined ? [] : [`Keep: ${retentionText(retentionOf([request]))}`]),
-    // There is no "Final: no", because a release before 1.1.0 does not report that a failure is final.
     ...(request.isFinal ? ['Final: yes'] : []),
     ...(isIncompleteVersion(request) ? ['Incomplete: yes'] : []),
   ].join(' | ')

@@ -37,11 +37,6 @@ export function departureLine({
   return `${countOf(moved, 'pin')} reallocated, ${pending} still waiting${waiting}${reading ? `; ${readingText(reading)}` : ''}`
 }
 
-export const ignoredText = ({ ignoredBy }: Moves): string =>
-  ignoredBy.length === 0
-    ? ''
-    : `WARNING: the pause and the limit are ignored by ${ignoredBy.join(', ')}, because of an earlier release`
-
 export const movesText = (moves: Moves): string =>
   [
     `Copying: ${countText(moves.copying)}`,
@@ -50,7 +45,6 @@ export const movesText = (moves: Moves): string =>
     moves.secondsLeft === undefined ? '' : `Time left: ${formatGoDuration(moves.secondsLeft * 1_000)}`,
     `Limit: ${moves.limit === undefined ? 'off' : `${bytesText(moves.limit)}/s`}`,
     `Paused: ${moves.isPaused ? 'yes' : 'no'}`,
-    ignoredText(moves),
   ]
     .filter((line) => line !== '')
     .join('\n')

@@ -111,7 +111,7 @@ export const NOT_RECORDED =
   'warning: the contacted peer or the leader keeps no history, so there is no undo, and unpinned content can be garbage-collected immediately'
 
 export function unheldWarning(pins: number, isAccount = false): string {
-  const why = isAccount ? 'belongs to an account' : 'is on peers running Go or an earlier release'
+  const why = isAccount ? 'belongs to an account' : 'is on Go peers'
   return `warning: no grace period for ${countOf(pins, 'pin')}: the content ${why}, and can be garbage-collected immediately`
 }
 

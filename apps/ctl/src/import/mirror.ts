@@ -14,8 +14,8 @@ const THE_CLUSTER = 'the cluster'
 /** Maximum number of removals listed in the confirmation prompt. */
 const EXAMPLES = 10
 /**
- * The HTTP statuses which mean that a server has no operation history. Go peers and releases before 1.0.0 (format 3)
- * return them. Status 400 comes from a server whose `ClusterApi` does not implement the history methods.
+ * The HTTP statuses which mean that a server has no operation history. Go peers return them. Status 400 comes from a
+ * server whose `ClusterApi` does not implement the history methods.
  */
 const NO_ROUTE: ReadonlySet<number> = new Set([400, 404, 405, 501])
 

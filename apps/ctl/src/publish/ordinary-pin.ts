@@ -50,7 +50,7 @@ async function keepPinned(job: Job, cid: CidText, name: string): Promise<void> {
 /** `why` says why a name has not become a site. */
 export async function finishOrdinaryPin(
   job: Job,
-  { cid, existed, singleCopy }: Pick<Upload, 'cid' | 'existed' | 'singleCopy'>,
+  { cid, existed, singleCopy }: Pick<Upload, 'cid' | 'singleCopy'> & { readonly existed?: true },
   name: string,
   why: string | undefined,
 ): Promise<void> {

@@ -14,7 +14,7 @@ import { note } from './sites.ts'
 export const SERVES_ALL = 'the gateway of the contacted peer serves every pin to anyone who knows its CID'
 export const SERVES_ALL_FIX = 'set api.gateway.serve to "published"'
 
-/** Peers of 1.2.0 and earlier do not list them. */
+/** A Go peer has none. */
 export const sharesIfAny = ({ client }: Session, cid?: string): Promise<readonly Share[]> =>
   client.shares({ cid }).catch((err: unknown) => {
     if (isUnknownRoute(err)) return []

@@ -51,7 +51,7 @@ const createsAccount = (command: string): boolean => JSON.parse(command)?.type =
 export interface AccountSupportDeps {
   readonly raft: Pick<RaftNode, 'id' | 'status' | 'appliedIndex' | 'entriesAfter'>
   readonly state: { readonly rows: Rows }
-  readonly remote: Partial<Pick<RaftRemote, 'accountSupport' | 'accountsVersion' | 'clusterId'>>
+  readonly remote: Partial<Pick<RaftRemote, 'accountsVersion' | 'clusterId'>>
   readonly requireCredentials?: SessionHooks['requireCredentials']
   readonly prepareAccountsUpgrade?: SessionHooks['prepareAccountsUpgrade']
   readonly clock: Clock
@@ -59,7 +59,7 @@ export interface AccountSupportDeps {
 
 /**
  * Ensures, on the leader, that account commands and peers that cannot apply them never meet in one log. A Go peer would
- * stop applying the log, and a release before 1.0.0 (format 3) would skip the commands.
+ * stop applying the log.
  */
 export class AccountSupport {
   readonly #deps: AccountSupportDeps
@@ -136,7 +136,7 @@ export class AccountSupport {
   /** Switches the cluster to a later version of the accounts. Throws ACCOUNTS_UNSUPPORTED. */
   async #upgrade<T>(propose: Propose<T>, { type, version }: SwitchRequest, options: AbortOptions): Promise<T> {
     if (this.#tables.version >= version) return propose([switchTo(version)])
-    // A follower of 1.1.0 asks whenever a client uses a feature of version 2.
+    // With accounts, only the operator ends the way back to the last release.
     if (type === 'upgrade' && this.#tables.isEnabled)
       throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
         why: `this needs data format ${dataFormatFor(version)}: upgrade all peers, and run \`ipfs-cluster-ctl finalize-upgrade\``,
@@ -187,13 +187,7 @@ export class AccountSupport {
   }
 
   async #assertSupport(peers: readonly PeerId[], { version, what }: Switch, options: AbortOptions): Promise<void> {
-    const { raft, remote, clock } = this.#deps
-    const ask = async (peer: PeerId) => {
-      if (peer === raft.id) return undefined
-      const latest = await within(clock, QUERY_TIMEOUT_MS, options, async (to) => remote.accountsVersion?.(peer, to))
-      // Releases before 1.1.0 report no version.
-      return (latest ?? 1) < version ? `${peer} runs an earlier release` : undefined
-    }
+    const ask = (peer: PeerId) => this.#faultOf(peer, options, version)
     const why = await faultsOf(peers, ask, options)
     if (why) throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `${what}, but ${why}` })
   }
@@ -202,12 +196,12 @@ export class AccountSupport {
     await this.#deps.requireCredentials?.(peer, options)
   }
 
-  async #faultOf(peer: PeerId, options: AbortOptions): Promise<string | undefined> {
+  async #faultOf(peer: PeerId, options: AbortOptions, version = 1): Promise<string | undefined> {
     const { raft, remote, clock } = this.#deps
     if (peer === raft.id) return undefined
-    const support = await within(clock, QUERY_TIMEOUT_MS, options, async (to) => remote.accountSupport?.(peer, to))
-    if (support === 'supported') return undefined
-    return `${peer} ${support === 'go' ? 'is a Go peer' : 'runs an earlier release'}`
+    const latest = await within(clock, QUERY_TIMEOUT_MS, options, async (to) => remote.accountsVersion?.(peer, to))
+    if ((latest ?? 0) >= version) return undefined
+    return `${peer} ${latest ? 'runs an earlier release' : 'is a Go peer'}`
   }
 }
 

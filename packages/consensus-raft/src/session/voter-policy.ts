@@ -93,10 +93,7 @@ export class VoterPolicy {
     return !this.#deps.neverVote && voters < this.maxVoters
   }
 
-  /**
-   * Uses the leader's view of the voters. Go leaders and releases before 1.0.0 (format 3) share none, so `isConnected`
-   * decides then.
-   */
+  /** Uses the leader's view of the voters. Go leaders share none, so `isConnected` decides then. */
   quorum(voters: readonly PeerId[], isConnected: (peer: PeerId) => boolean): QuorumStatus {
     const { raft } = this.#deps
     const known = this.#down?.leader === raft.leader ? this.#down?.peers : undefined

@@ -10,22 +10,19 @@ const RPC_TIMEOUT_MS = 30_000
  * Gets this peer admitted to a cluster when it has no raft log.
  *
  * If the cluster already lists this peer, the peer has lost its log and the record of its votes. It must not vote again
- * until it has caught up (docs/internals/raft.md). A leader running this release enforces that by demoting the peer to a
- * non-voter.
+ * until it has caught up (docs/internals/raft.md). A leader running this release enforces that by demoting the peer to
+ * a non-voter.
  *
- * A legacy leader (a Go peer or a release before 1.0.0) would count the vote immediately. Legacy leaders are recognized
- * by their raft messages, which carry no cluster id (`group`). Under a legacy leader, this peer first has itself
- * removed from the peerset and then joins as a new peer.
+ * A legacy leader (a Go peer) would count the vote immediately. Legacy leaders are recognized by their raft messages,
+ * which carry no cluster id (`group`). Under a legacy leader, this peer first has itself removed from the peerset and
+ * then joins as a new peer.
  */
 export class Admission {
   readonly target: Target
   readonly #deps: AskDeps & { readonly logStatuses: LogStatuses }
   readonly #isToldToJoin: boolean
   readonly #legacyLeader = Promise.withResolvers<PeerId>()
-  /**
-   * Whether to also accept raft messages that have no cluster id. Leaders send such messages if they run Go or a
-   * release before 1.0.0.
-   */
+  /** Whether to also accept raft messages that have no cluster id. Leaders send such messages if they run Go. */
   #acceptsLegacyLeaders = false
   #isJoining = true
 
@@ -62,10 +59,9 @@ export class Admission {
     const { clusterId, cluster } = this.target
     if (!cluster.has(from) && (group === undefined || group !== clusterId)) return false
     if (group !== undefined || this.#acceptsLegacyLeaders) return true
-    // Reject the message. It comes from a leader that runs Go or a release before 1.0.0, and such a leader cannot tell
-    // that this peer has lost its log. If this peer is in the middle of a join, nothing more is needed, because the
-    // leader will resend the message. Otherwise, wake up `rejoinIfNeeded`, which makes this peer leave the cluster and
-    // join it again.
+    // Reject the message. It comes from a leader that runs Go, and such a leader cannot tell that this peer has lost
+    // its log. If this peer is in the middle of a join, nothing more is needed, because the leader will resend the
+    // message. Otherwise, wake up `rejoinIfNeeded`, which makes this peer leave the cluster and join it again.
     if (!this.#isJoining) this.#legacyLeader.resolve(from)
     return false
   }
@@ -91,9 +87,8 @@ export class Admission {
   }
 
   /**
-   * Makes this peer leave the cluster and join it again if it is contacted by a leader that runs Go or a release before
-   * 1.0.0. Such a leader cannot detect that this peer has lost its log. Never resolves if no such leader makes contact.
-   * Throws JOIN_REFUSED.
+   * Makes this peer leave the cluster and join it again if it is contacted by a leader that runs Go. Such a leader
+   * cannot detect that this peer has lost its log. Never resolves if no such leader makes contact. Throws JOIN_REFUSED.
    */
   async rejoinIfNeeded(signal: AbortSignal): Promise<void> {
     const leader = await this.#legacyLeader.promise

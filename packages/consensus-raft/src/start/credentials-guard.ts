@@ -18,7 +18,6 @@ export const credentialsGuard =
   async (peer: PeerId, options: AbortOptions = {}): Promise<void> => {
     const { isEnabled, version } = new Tables(pinset.rows)
     if (!membership.isMember(peer)) return
-    // Releases before 1.1.0 report no version.
     if (version > 1 && ((await remote.accountsVersion?.(peer, options)) ?? 1) < version)
       throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
         why: `this cluster uses version ${version} of accounts, but ${peer} runs an earlier release`,

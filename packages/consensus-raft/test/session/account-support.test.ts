@@ -28,13 +28,8 @@ function leaderOf(
     raft,
     state: { rows: { get: (key: string) => (isInUse && key === 'on' ? 'true' : undefined) } },
     remote: {
-      accountSupport: async (peer: string) =>
-        peer === 'unknown'
-          ? Promise.reject(new Error('no reply'))
-          : isLatest(peer) || peer === '1.3.0'
-            ? 'supported'
-            : peer,
-      accountsVersion: async (peer: string) => (isLatest(peer) ? 3 : peer === '1.3.0' ? 2 : 1),
+      accountsVersion: async (peer: string) =>
+        peer === 'unknown' ? Promise.reject(new Error('no reply')) : isLatest(peer) ? 3 : peer === 'go' ? 0 : 2,
       clusterId: reach,
     },
     requireCredentials: reach,
@@ -45,9 +40,7 @@ function leaderOf(
 
 it('refuses the first command, and names each member that could not apply it', async () => {
   const propose = vi.fn()
-  await expect(leaderOf(['supported', 'go', 'earlier']).proposing([], propose, {})).rejects.toThrow(
-    'go is a Go peer; earlier runs an earlier release',
-  )
+  await expect(leaderOf(['1.3.0', 'go']).proposing([], propose, {})).rejects.toThrow(/: go is a Go peer$/)
   expect(propose).not.toHaveBeenCalled()
 })
 
@@ -82,7 +75,7 @@ it.each([
 ])('refuses a peer that could not apply a command that is %s', async (_, state) => {
   const admit = vi.fn()
   await expect(leaderOf([], state).admitting('go', admit, {})).rejects.toMatchObject({ code: 'ACCOUNTS_UNSUPPORTED' })
-  await leaderOf([], state).admitting('supported', admit, {})
+  await leaderOf([], state).admitting('1.3.0', admit, {})
   expect(admit).toHaveBeenCalledOnce()
 })
 
@@ -96,23 +89,18 @@ it('lets only the earlier of a first command and the join of a Go peer succeed',
   await expect(starting.admitting('go', never, {})).rejects.toThrow('is a Go peer')
 })
 
-it.each([
-  [2, 'supported'],
-  [3, '1.3.0'],
-])(
-  'prepares no member for version %i until all support it, and then admits no earlier release',
-  async (version, old) => {
-    const prepared: string[] = []
-    const propose = async (commands: readonly string[]) => commands.map(encodeAccountCommand)
-    const request = encodeSwitchRequest({ type: 'upgrade', version })
-    const upgrade = (...members: string[]) => leaderOf(members, { prepared }).proposing([request], propose, {})
-    await expect(upgrade('latest', old)).rejects.toThrow(`${old} runs an earlier release`)
-    expect(prepared).toEqual([])
-    const log = await upgrade('latest')
-    expect(prepared).toEqual(['self', 'latest'])
-    await expect(leaderOf([], { log }).admitting(old, vi.fn(), {})).rejects.toThrow(`uses version ${version}`)
-  },
-)
+it('prepares no member for version 3 until all support it, and then admits no earlier release', async () => {
+  const [version, old] = [3, '1.3.0']
+  const prepared: string[] = []
+  const propose = async (commands: readonly string[]) => commands.map(encodeAccountCommand)
+  const request = encodeSwitchRequest({ type: 'upgrade', version })
+  const upgrade = (...members: string[]) => leaderOf(members, { prepared }).proposing([request], propose, {})
+  await expect(upgrade('latest', old)).rejects.toThrow(`${old} runs an earlier release`)
+  expect(prepared).toEqual([])
+  const log = await upgrade('latest')
+  expect(prepared).toEqual(['self', 'latest'])
+  await expect(leaderOf([], { log }).admitting(old, vi.fn(), {})).rejects.toThrow(`uses version ${version}`)
+})
 
 it.each(['upgrade', 'finalize'] as const)(
   'the request `%s` of 1.3.0 leads to version 2, which admits it',

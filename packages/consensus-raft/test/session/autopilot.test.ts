@@ -156,7 +156,7 @@ describe('the limit', () => {
     expect([...group.peers.values()].map(({ policy }) => policy?.maxVoters)).toEqual([3, 3, 3, 3, 3])
   })
 
-  test('a peer of an earlier release gets a vote, and keeps it while it is down', async () => {
+  test('a Go peer gets a vote, and keeps it while it is down', async () => {
     const group = await cluster('abcd', (id) => (id === 'd' ? undefined : { maxVoters: 3 }))
     await group.advance(LONG_MS)
     expect(await votersOf(group)).toBe('abd')

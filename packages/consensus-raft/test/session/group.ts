@@ -37,7 +37,7 @@ export interface GroupOptions {
   /** Returns a peer's data directory. If this option is omitted, all state is kept in memory. */
   readonly folderOf?: (id: PeerId) => string
   readonly seed?: number
-  /** If this returns undefined or is omitted, the peer behaves like an earlier release, in which every member votes. */
+  /** If this returns undefined or is omitted, the peer behaves like a Go peer, in which every member votes. */
   readonly votingOf?: (id: PeerId) => Voting | undefined
 }
 
@@ -207,7 +207,7 @@ export class Group {
         await undefined
         if (!this.#reaches(id, peer)) throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
         const { policy } = this.at(peer)
-        if (policy === undefined) throw new ClusterError('BAD_REQUEST', { why: 'not a log status' })
+        if (policy === undefined) throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Consensus.Standing' })
         return policy.answer(id, message)
       },
     })

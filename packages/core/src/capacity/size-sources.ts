@@ -18,8 +18,8 @@ import type { StoredSize } from './size-store.ts'
 const RPC_TIMEOUT_MS = 2_000
 const SKIP_UNREACHABLE_MS = 15_000
 /**
- * How long to stop querying a peer that does not support the RPC for pin sizes, such as a Go peer or a release before
- * 1.0.0 (format 3). The peer is then tried again, since it may have been upgraded.
+ * How long to stop querying a peer that does not support the RPC for pin sizes, such as a Go peer. The peer is then
+ * tried again, since it may have been upgraded.
  */
 const SKIP_REFUSING_MS = 600_000
 const ROOT_TIMEOUT_MS = 500

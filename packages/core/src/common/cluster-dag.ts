@@ -29,8 +29,7 @@ export async function partsOf(
 }
 
 /**
- * Whether `pin` is the top node of a cluster DAG whose lower nodes might not be pinned. Go peers and releases before
- * 1.0.0 pin only the top node.
+ * Whether `pin` is the top node of a cluster DAG whose lower nodes might not be pinned. Go peers pin only the top node.
  */
 export const mayBeTopOnly = (pin: Pin): boolean => pin.type === PinType.clusterDag && !hasNeeds(pin)
 

@@ -306,16 +306,16 @@ export class Cluster implements ClusterApi, Startable {
     return this.#deps.placement.moves.status(options)
   }
 
-  movesPause(options?: ChangeOptions): Promise<void> {
-    return this.#deps.placement.moves.pause(options)
+  movesPause(): Promise<void> {
+    return this.#deps.placement.moves.pause()
   }
 
   movesResume(): Promise<void> {
     return this.#deps.placement.moves.resume()
   }
 
-  movesLimit(bytesPerSecond: number | undefined, options?: ChangeOptions): Promise<void> {
-    return this.#deps.placement.moves.limit(bytesPerSecond, options)
+  movesLimit(bytesPerSecond: number | undefined): Promise<void> {
+    return this.#deps.placement.moves.limit(bytesPerSecond)
   }
 
   pin(pin: Pin, options?: ChangeOptions): Promise<Pin> {

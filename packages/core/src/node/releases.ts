@@ -18,23 +18,23 @@ export function remotePeersOf(
 }
 
 /**
- * Keeps the log from a member that would skip some of its commands, as after a downgrade while it was down. Without
+ * Keeps the log from an old member, and from one that would skip some of its commands, as after a downgrade while it was down. Without
  * those entries, it cannot be elected either.
  */
 export function replicationGuard(
   { accountLog }: Pick<ConsensusSession, 'accountLog'>,
-  releases: Pick<MemberReleases, 'of'>,
+  releases: Pick<MemberReleases, 'of' | 'refuseIfOld'>,
   logger: Logger,
 ): (peer: PeerId, signal: AbortSignal) => Promise<void> {
   const refused = new Set<PeerId>()
   return async (peer, signal) => {
-    if (accountLog === undefined) return
-    const { isInUse, version } = new Tables(accountLog.rows)
-    if (!isInUse) return
     // Only a member that is known to be unfit is refused, so that a failing RPC cannot cost the quorum.
     const release = await releases.of(peer, { signal }).catch(() => undefined)
-    if (release === undefined || accountsVersionOf(release) >= version) return void refused.delete(peer)
-    const why = `${peer} gets no log entries: it runs ${release === 'go' ? 'Go' : 'an earlier release'}, which cannot apply this cluster's accounts or named pins`
+    releases.refuseIfOld(peer)
+    if (accountLog === undefined) return
+    const { isInUse, version } = new Tables(accountLog.rows)
+    if (!isInUse || release === undefined || accountsVersionOf(release) >= version) return void refused.delete(peer)
+    const why = `${peer} gets no log entries: it runs ${release === 'go' ? 'Go' : 'release 1.3.0'}, which cannot apply this cluster's accounts or named pins`
     if (!refused.has(peer)) logger.error(`${why}. Fix: upgrade that peer, or remove it`)
     refused.add(peer)
     throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why })

@@ -23,7 +23,6 @@ export interface TasksDeps {
   readonly monitor: Pick<PubSubMonitor, 'onMetric'>
   readonly peerNames: Startable
   readonly checker: Startable
-  readonly remoteReplicas: Startable
   readonly replicas: ReplicaObserver
   readonly connectivity: Connectivity
   readonly monitoring: MonitorService
@@ -71,7 +70,6 @@ export class Tasks implements Startable {
     this.#all = [
       deps.peerNames,
       replicas.reporter,
-      deps.remoteReplicas,
       this.#push,
       monitoring.relay,
       monitoring.announcer,

@@ -3,7 +3,6 @@ import { pause } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import type { WantedRun } from '../../src/common/rpc/pull.ts'
-import { lacking } from '../../src/common/rpc/supplied.ts'
 import { dagAt } from '../../src/services/content/files.ts'
 import { BlockReader } from '../../src/storage/blocks/index.ts'
 import { blocks, bytesOf, file, put } from '../support/dags.ts'
@@ -39,7 +38,6 @@ function setUp(then: Holder, other: Holder = far) {
         for (const data of run) sent.bytes += data?.length ?? 0
         return run
       },
-      blockGet: (_, cid) => pause(clock, 80).then(() => blocks.get(cid) ?? new Uint8Array()),
     },
     fetchBlock: () => Promise.reject(new Error('IPFS is not needed')),
     clock,
@@ -99,11 +97,6 @@ it('asks no second holder for every run on a slow line', async () => {
     return run
   }
   expect(await setUp(slow, slow).download()).toBeLessThan(1.3 * 64 * 1_300)
-})
-
-it('downloads from holders of an earlier release, many blocks at a time', async () => {
-  const refuse: Holder = () => Promise.reject(lacking('IPFSConnector.PullBlocks'))
-  expect(await setUp(refuse, refuse).download()).toBeLessThanOrEqual(10 * 80)
 })
 
 it('leaves a pin to IPFS soon if no member has reported it, and then skips the silent ones', async () => {

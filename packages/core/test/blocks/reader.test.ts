@@ -19,7 +19,7 @@ function setUp() {
     isConnected: () => true,
     policy: { distrusts: () => false },
     ipfs: completeFake({ blockGet: local }),
-    remote: { pullBlocks: remote, blockGet: () => Promise.reject(new Error('unused')) },
+    remote: { pullBlocks: remote },
     fetchBlock,
     clock,
   })

@@ -1,7 +1,7 @@
-import { ADMIN_ACCOUNT, addOptionsOf, PinType } from '@cluster/interface'
+import { ADMIN_ACCOUNT, addOptionsOf } from '@cluster/interface'
 import { expect, it } from 'vitest'
 import { siteKeysOf } from '../../src/services/gateway/takedowns/site-roots.ts'
-import { ALL, account, flat, once } from '../accounts/support.ts'
+import { ALL, account, once } from '../accounts/support.ts'
 import { reaches, virtualPeer } from '../support/virtual-peer.ts'
 
 const [WWW, OTHER] = ['/ipns/www.example.org', '/ipns/other.example.org']
@@ -67,14 +67,13 @@ it("the removal of a path below a CID names the takedown of the file's own CID",
   expect(await takedowns.unblock(`${root}/leak`)).toMatchObject({ stillBlocked: own('leak') })
 })
 
-it('finds a file that a redeploy has removed, and stores its CID where release 1.1.0 reads it', async () => {
-  const { cluster, takedowns, serve, deploy, blocked } = await setUp()
+it('finds a file that a redeploy has removed', async () => {
+  const { takedowns, serve, deploy, blocked } = await setUp()
   await serve(WWW)
   const file = (await deploy({ 'a b': 'secret' })).own('a b')
   await deploy({ ok: 'ok' })
   await takedowns.block('https://www.example.org/a%20b')
   expect(blocked(file)).toEqual([file])
-  expect((await flat(cluster.pins(PinType.all))).flatMap(({ metadata }) => metadata.path ?? [])).toEqual([file])
 })
 
 it.each(['missing', 'empty'])('the takedown of a path that is %s blocks no other page', async (name) => {

@@ -476,14 +476,6 @@ describe.each([
       expect(searched).toEqual([`${a}`, `${b}`])
     })
 
-    it('asks a peer of an earlier release for single blocks', async () => {
-      const { pin, get, lacking, calls } = await setUp(isLeaderless)
-      lacking.set(1, /PullBlocks/)
-      await pin([1])
-      expect(await get(root, a)).toEqual(bytesOf(a))
-      expect(calls.at(-1)).toBe('IPFSConnector.BlockGet 1')
-    })
-
     it('with isLocal returns no block of another peer, even a cached one', async () => {
       const { pin, get, store } = await setUp(isLeaderless)
       await pin([1])

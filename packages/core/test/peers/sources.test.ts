@@ -29,11 +29,7 @@ const refuse = async (): Promise<never> => {
 }
 
 it('a member reports what it holds', async () => {
-  expect(await asking({ blockGet: refuse, status: refuse })()).toEqual(['pin', 'root', 'none'])
-})
-
-it('falls back to requesting root blocks from an earlier release', async () => {
-  expect(await asking({ holdings: refuse })()).toEqual(['pin', 'root', 'none'])
+  expect(await asking({ status: refuse })()).toEqual(['pin', 'root', 'none'])
 })
 
 it('does not fall back if the query of a member fails', async () => {
@@ -42,7 +38,7 @@ it('does not fall back if the query of a member fails', async () => {
 })
 
 it('falls back to statuses for a Go peer', async () => {
-  expect(await asking({ holdings: refuse, blockGet: refuse })()).toEqual(['pin', 'none', 'none'])
+  expect(await asking({ holdings: refuse })()).toEqual(['pin', 'none', 'none'])
 })
 
 it('a member that is down yields no result, so that it is queried again', async () => {

@@ -215,7 +215,6 @@ describe('a pause', () => {
       waiting: { pins: 5, bytes: 5 * MB },
       bytesLeft: 5 * MB,
       isPaused: true,
-      ignoredBy: [],
     })
     await world.run(cluster.recover(cid))
     await world.clock.advance(5_000)
@@ -251,15 +250,6 @@ describe('a pause', () => {
     await cluster.movesResume()
     await world.clock.advance(60_000)
     expect(all.map(({ isDone }) => isDone)).toEqual([true, true, true])
-  })
-
-  it('does not claim success if the coordinator is an earlier release', async () => {
-    await start(3)
-    world.leader = first
-    const { cluster, deps } = world.peer(2)
-    deps.releases.of = async () => '1.0.0-format3'
-    await expect(world.run(cluster.movesPause())).rejects.toThrow(`${first} moves the pins`)
-    expect(await world.run(cluster.moves())).toMatchObject({ isPaused: true, ignoredBy: [first] })
   })
 })
 

@@ -1,7 +1,7 @@
 import { type PeerId, pinOf } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { actAs } from '../support/act-as.ts'
+import { actAsGo } from '../support/act-as.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, type Peer, World } from '../support/world.ts'
 
@@ -10,8 +10,8 @@ const LIMIT_SECONDS = 20
 let world: World
 afterEach(() => world.stop())
 
-function actAsGo(peer: Peer): void {
-  actAs(world, peer, 'go')
+function replaceByGo(peer: Peer): void {
+  actAsGo(world, peer)
   peer.deps.adminStates.merge = () => {}
 }
 
@@ -57,7 +57,7 @@ const drain = () => Array.fromAsync(world.first.cluster.peerDrain(third))
 
 /** A Go peer lists only its unfinished pins, so it seems to have those that it has not learned of yet. */
 function actAsLaggingGo(peer: Peer): void {
-  actAsGo(peer)
+  replaceByGo(peer)
   const statusAll = peer.local.statusAll.bind(peer.local)
   peer.local.statusAll = async function* (...args) {
     for await (const infos of statusAll(...args)) yield infos.filter(({ cid }) => peer.ipfs.pinned.has(cid))
@@ -71,7 +71,7 @@ describe.each<[string, boolean, () => Promise<unknown>]>([
 ])('under steady writes, %s', (_, isGo, command) => {
   async function start(count: number, factor = -1): Promise<void> {
     world = await World.start(3)
-    if (isGo) actAsGo(world.peer(2))
+    if (isGo) replaceByGo(world.peer(2))
     for (let n = 0; n < count; n++) await add(`old ${n}`, factor, factor > 0 ? [third, first] : [])
     await world.clock.advance(1_000)
   }

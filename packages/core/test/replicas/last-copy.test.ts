@@ -1,7 +1,5 @@
 import { pinOf } from '@cluster/interface'
-import { lacksMethod } from '@cluster/rpc'
 import { describe, expect, it, vi } from 'vitest'
-import { completeLocalPeer } from '../../src/common/rpc/supplied.ts'
 import { cidOf } from '../support/cids.ts'
 import { a, drain, first, MINUTE, pin, removal, second, serve, slowReads, start, third, world } from './support.ts'
 
@@ -69,20 +67,6 @@ describe('a replica that is listed, but whose blocks are lost,', () => {
     world.peer(index).ipfs.lost.add(a)
     const { wipe } = await world.run(world.first.cluster.peerCheck(third))
     expect(wipe).toMatchObject({ isSafe: false, pins: { count: 1, examples: [{ cid: a }] } })
-  })
-
-  it('is found on an earlier release too', async () => {
-    await start(2)
-    const { readReplica, ...earlier } = world.first.local
-    world.first.local = completeLocalPeer(earlier)
-    await expect(
-      world.peer(1).deps.remote.readReplica(first, { cid: a, maxDepth: -1, isWhole: true }),
-    ).rejects.toSatisfy(lacksMethod)
-    await pin(a)
-    serve(world.peer(1), 'a')
-    world.first.ipfs.lost.add(a)
-    await world.run(removal(second))
-    expect(world.first.ipfs.lost).toEqual(new Set())
   })
 })
 

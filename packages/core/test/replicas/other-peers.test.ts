@@ -1,6 +1,6 @@
 import { ClusterError, pinOf } from '@cluster/interface'
 import { afterEach, describe, expect, it } from 'vitest'
-import { actAs } from '../support/act-as.ts'
+import { actAsGo } from '../support/act-as.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
@@ -10,14 +10,11 @@ afterEach(() => world.stop())
 
 const onThird = { replicationFactorMin: 1, replicationFactorMax: 1, userAllocations: [PEERS[2]] }
 
-describe.each([
-  ['a Go peer', 'go'],
-  ['a peer of an earlier release', 'earlier'],
-])('%s, which has no replica reports and no reconciler,', (_, kind) => {
+describe('a Go peer, which has no replica reports and no reconciler,', () => {
   async function start(): Promise<void> {
     world = await World.start(3)
     const third = world.peer(2)
-    actAs(world, third, kind === 'go' ? 'go' : '1.0.0-format2')
+    actAsGo(world, third)
     await world.clock.advance(1_000)
     third.deps.adminStates.merge = () => {}
   }
@@ -38,7 +35,7 @@ describe.each([
   it('is recognized', async () => {
     await start()
     await world.run(world.first.cluster.replicaHealth())
-    expect(world.first.deps.replicas.reports.get(PEERS[2])?.kind).toBe(kind)
+    expect(world.first.deps.replicas.reports.get(PEERS[2])?.kind).toBe('go')
   })
 
   it('keeps its allocations during a rebalance, until the new peers hold the pins', async () => {
@@ -83,7 +80,7 @@ describe.each([
   })
 })
 
-it('a peer whose replica report fails is not taken for an earlier release', async () => {
+it('a peer whose replica report fails is not taken for a Go peer', async () => {
   world = await World.start(3)
   world.peer(2).local.replicaReport = () => {
     throw new ClusterError('RPC_FAILED', { why: 'unexpected' })

@@ -1,24 +1,20 @@
 import { ClusterError, type PeerId } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { holdingsOf, membersBefore } from '../../src/common/rpc/fallbacks.ts'
+import { goMembers, holdingsOf } from '../../src/common/rpc/fallbacks.ts'
 import type { Records } from '../../src/common/rpc/member-records.ts'
-import { RELEASES, type Release } from '../../src/common/rpc/release.ts'
+import type { Release } from '../../src/common/rpc/release.ts'
 import { createRemotePeers, type PeerClient } from '../../src/common/rpc/rpc-remote-peers.ts'
 import { lacking } from '../../src/common/rpc/supplied.ts'
 import { remotePeersOf } from '../../src/node/releases.ts'
 
 const GO = { 'PinTracker.Status': { status: 0 } }
 const FIRST = { ...GO, 'Consensus.ClusterID': 'id' }
-const SECOND = { ...FIRST, 'Consensus.ComparePinset': { index: 0, digest: '' } }
-const later = (...features: string[]) => ({ ...SECOND, 'Consensus.Features': features })
+const later = (...features: string[]) => ({ ...FIRST, 'Consensus.Features': features })
 /** The replies of each release to the methods that it has. */
-const REPLIES: Record<Release, Record<string, unknown>> = {
+const REPLIES: Record<string, Record<string, unknown>> = {
   go: GO,
   '0.0.0': FIRST,
-  '1.0.0-format2': SECOND,
-  '1.0.0-format3': later('accounts'),
-  '1.1.0': later('accounts', 'accounts-v2'),
   '1.2.0': later('accounts', 'accounts-v2-held', 'site-takedowns'),
   '1.3.0': later('accounts', 'accounts-v2', 'site-takedowns', 'pull-blocks'),
   '2.0.0': later('accounts', 'accounts-v2-held', 'site-takedowns', 'pull-blocks', 'accounts-v3'),
@@ -26,18 +22,19 @@ const REPLIES: Record<Release, Record<string, unknown>> = {
 }
 
 /** A peer whose other members are `a`, `b` and `c`. Those in `running` are connected. */
-async function start(running: Record<PeerId, Release>, disk: { records: Records<Release> } = { records: {} }) {
+async function start(running: Record<PeerId, string>, disk: { records: Records<Release> } = { records: {} }) {
   const calls: string[] = []
-  const state = { isStarting: false, delay: Promise.resolve(), known: {} as Record<PeerId, Release> }
+  const state = { isStarting: false, delay: Promise.resolve(), known: {} as Record<PeerId, string> }
   const call = async (peer: PeerId, name: string) => {
     calls.push(`${peer} ${name}`)
     const release = running[peer]
     await state.delay
     if (release === undefined) throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
     if (name === 'Cluster.RecordedRelease') return state.known[peer]
-    if (!(name in REPLIES[release])) throw lacking(name)
+    const replies = REPLIES[release] ?? {}
+    if (!(name in replies)) throw lacking(name)
     if (state.isStarting && name !== 'Consensus.Features') throw new ClusterError('STARTING', {})
-    return REPLIES[release][name]
+    return replies[name]
   }
   let onConnect = (_peer: PeerId) => {}
   const clock = new VirtualClock()
@@ -59,7 +56,7 @@ async function start(running: Record<PeerId, Release>, disk: { records: Records<
     read: async () => disk.records,
     write: async (records) => void Object.assign(disk, { records }),
   })
-  const connect = async (peer: PeerId, release: Release) => {
+  const connect = async (peer: PeerId, release: string) => {
     running[peer] = release
     onConnect(peer)
     await settle()
@@ -67,16 +64,17 @@ async function start(running: Record<PeerId, Release>, disk: { records: Records<
   return { remote, releases, calls, state, connect, members, deps: { self: 'self', peerSet, remote, clock } }
 }
 
-it.each(RELEASES)('recognizes %s, also while it is starting', async (release) => {
+it.each(Object.keys(REPLIES))('recognizes %s, also while it is starting', async (release) => {
+  const kind = ['0.0.0', '1.2.0'].includes(release) ? 'old' : release
   const { remote, state } = await start({ a: release, b: release })
-  expect(await remote.releaseOf('a')).toBe(release)
+  expect(await remote.releaseOf('a')).toBe(kind)
   state.isStarting = true
-  expect(await remote.releaseOf('b')).toBe(release)
+  expect(await remote.releaseOf('b')).toBe(kind)
 })
 
 it('asks a member once per connection, and so notices a downgrade and an upgrade', async () => {
   const { remote, calls, connect } = await start({})
-  for (const release of ['1.2.0', 'go', '1.1.0'] as const) {
+  for (const release of ['2.0.0', 'go', '1.3.0'] as const) {
     await connect('a', release)
     calls.length = 0
     expect([await remote.releaseOf('a'), calls]).toEqual([release, []])
@@ -98,16 +96,16 @@ it('discards an answer that was on its way when the member connected again', asy
 it('knows a member that is down after a restart, without a call, but asks one that is up', async () => {
   const disk = { records: {} }
   const before = await start({}, disk)
-  for (const peer of ['a', 'b']) await before.connect(peer, '1.1.0')
+  for (const peer of ['a', 'b']) await before.connect(peer, '1.3.0')
   const { remote, calls } = await start({ b: 'go' }, disk)
   expect([await remote.accountsVersion('a'), calls]).toEqual([2, []])
-  expect(await remote.accountSupport('b')).toBe('go')
+  expect(await remote.accountsVersion('b')).toBe(0)
 })
 
 it('neither asks nor saves a stranger, until it is a member', async () => {
   const disk = { records: {} }
   const { remote, releases, calls, connect, members } = await start({}, disk)
-  await connect('d', '1.2.0')
+  await connect('d', '1.3.0')
   expect(calls).toEqual([])
   await remote.releaseOf('d')
   await settle()
@@ -115,22 +113,22 @@ it('neither asks nor saves a stranger, until it is a member', async () => {
   members.push('d')
   releases.refresh()
   await settle()
-  expect(disk.records).toEqual({ d: '1.2.0' })
+  expect(disk.records).toEqual({ d: '1.3.0' })
 })
 
 it('takes the oldest release that the others have recorded for a member that it has never met', async () => {
-  const { remote, state } = await start({ a: '1.2.0', b: '1.2.0' })
+  const { remote, state } = await start({ a: '1.3.0', b: '1.3.0' })
   await expect(remote.releaseOf('c')).rejects.toMatchObject({ code: 'PEER_UNREACHABLE' })
-  state.known = { a: '1.2.0', b: '1.0.0-format3' }
-  expect(await remote.releaseOf('c')).toBe('1.0.0-format3')
+  state.known = { a: '2.0.0', b: '1.3.0' }
+  expect(await remote.releaseOf('c')).toBe('1.3.0')
 })
 
 it('uses the record of a connected member that does not respond', async () => {
-  const { remote, state, deps } = await start({ a: '1.2.0' }, { records: { a: '1.1.0' } })
+  const { remote, state, deps } = await start({ a: '2.0.0' }, { records: { a: '1.3.0' } })
   state.delay = new Promise(() => {})
   const release = remote.releaseOf('a')
   await deps.clock.advance(3_000)
-  expect(await release).toBe('1.1.0')
+  expect(await release).toBe('1.3.0')
 })
 
 it('falls back before a member has been asked, and afterwards sends it no call that it lacks', async () => {
@@ -141,7 +139,7 @@ it('falls back before a member has been asked, and afterwards sends it no call t
   expect([await holdingsOf(remote, 'a', ['cid'], {}), calls]).toEqual([['none'], ['a PinTracker.Status']])
 })
 
-it('names the members of earlier releases, also if they are down, and leaves out unknown ones', async () => {
-  const { deps } = await start({ a: '1.2.0' }, { records: { b: '1.1.0' } })
-  expect(await membersBefore(deps, '1.2.0', {})).toEqual(['b'])
+it('names the Go members, also if they are down, and leaves out unknown ones', async () => {
+  const { deps } = await start({ a: '1.2.0' }, { records: { b: 'go' } })
+  expect(await goMembers(deps, {})).toEqual(['b'])
 })

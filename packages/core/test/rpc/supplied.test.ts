@@ -60,8 +60,8 @@ it('a released RemotePeers gets a fallback for every later method', async () => 
   const deps = { methods: peerMethods, protocol: CLUSTER_RPC_PROTOCOL, openStream, clock: new VirtualClock() }
   const remote = completeRemotePeers(released<RemotePeers>())
   const expected = new Map<string, unknown>([...RELEASED.map((name) => [name, name] as const)])
-  expected.set('info', 'id').set('logEntries', undefined).set('accountSupport', 'earlier').set('accountsVersion', 0)
-  expected.set('releaseOf', '1.2.0')
+  expected.set('info', 'id').set('logEntries', undefined).set('accountsVersion', 0)
+  expected.set('releaseOf', '1.3.0')
   expect(remote.isGo('peer')).toBe(false)
   for (const name of Object.keys(createRemotePeers(new RpcClient(deps))).filter((each) => each !== 'isGo'))
     expect(await outcomeOf(Reflect.get(remote, name)()), name).toBe(expected.has(name) ? expected.get(name) : 'lacking')

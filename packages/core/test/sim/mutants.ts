@@ -137,8 +137,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edits: [
       {
         file: 'replication/placement/reconciler/coordinator.ts',
-        right: 'if (hasEarlierReconciler(deps)) return',
-        wrong: 'return',
+        right: 'if (leader === deps.self && candidates.includes(leader)) return leader',
+        wrong: 'return candidates[0]',
       },
       {
         file: 'membership/peers/connectivity.ts',

@@ -52,7 +52,7 @@ export function depsOf(clock: Clock, fetchBlock: (cid: string) => Promise<Uint8A
   const reader = new BlockReader({
     ...alone,
     ipfs,
-    remote: { blockGet: absent, pullBlocks: absent },
+    remote: { pullBlocks: absent },
     fetchBlock,
     clock,
   })

@@ -201,21 +201,14 @@ const TABLE = {
   },
   ClusterFollowFailing: {
     severity: 'warning',
-    scope: 'peer',
     meaning: 'A named pin keeps failing to follow its IPNS name or DNSLink.',
     fix: 'Check that the name is published, and that the leader can resolve it. To stop following, run `ipfs-cluster-ctl pin set NAME CID`.',
-    test(facts, now) {
-      const isInUse = facts.peers.some(({ following }) => following?.isInUse)
-      return onEachPeer(({ name: peer, status, following }) => {
-        // Releases before 1.2.0 do not report `following`.
-        if (isInUse && following === undefined && status?.role === 'leader')
-          return [{ summary: `The leader ${peer} runs an earlier release, which follows no names`, fix: 'Upgrade it.' }]
-        return (following?.failures ?? []).map(({ name, path, error }) => ({
-          summary: `${JSON.stringify(name)} cannot follow ${path}: ${error}`,
-          instance: name,
-        }))
-      }).test(facts, now)
-    },
+    ...onEachPeer(({ following }) =>
+      (following?.failures ?? []).map(({ name, path, error }) => ({
+        summary: `${JSON.stringify(name)} cannot follow ${path}: ${error}`,
+        instance: name,
+      })),
+    ),
   },
   ClusterRepairsHeld: {
     severity: 'critical',

@@ -20,10 +20,7 @@ import type { CallOptions, Exchange, RemovalOptions } from './exchange.ts'
 import type { RouteCalls } from './route-calls.ts'
 import { metadataEntries, optionEntries, pinOptionEntries, queryText } from './to-query.ts'
 
-/**
- * Accounts, access tokens, pin requests and named pins. Times are Unix milliseconds. Go peers and releases before
- * 1.0.0 (format 3) respond with 404.
- */
+/** Accounts, access tokens, pin requests and named pins. Times are Unix milliseconds. Go peers respond with 404. */
 export interface AccountCalls {
   /** Describes the client's credentials, with the quota and usage of its account. */
   whoAmI(options?: CallOptions): Promise<WhoAmI>

@@ -22,7 +22,7 @@ import type { RouteCalls } from './route-calls.ts'
 export interface AdminCalls {
   /**
    * The peers that a name or an ID prefix can refer to, for `findPeer`. Does not wait for unreachable peers. Rejects
-   * with status 501 if the contacted peer is a Go peer or a release before 1.1.0.
+   * with status 501 if the contacted peer is a Go peer.
    */
   peerNames(options?: CallOptions): Promise<readonly NamedPeer[]>
   /**

@@ -8,7 +8,7 @@ export async function peerNames(exchange: Exchange, { signal }: CallOptions = {}
   try {
     return await exchange.one('peerNames', { signal })
   } catch (cause) {
-    // Go peers and releases before 1.1.0 lack the route.
+    // Go peers lack the route.
     if (!(cause instanceof RestError) || ![404, 405].includes(cause.status)) throw cause
     const why = 'the contacted peer cannot look up peers by name: it is a Go peer or an older release. Use the full ID'
     throw new RestError(501, why, undefined, { cause })
@@ -17,7 +17,7 @@ export async function peerNames(exchange: Exchange, { signal }: CallOptions = {}
 
 export const hasOnlyIds = ({ userAllocations = [] }: Options): boolean => userAllocations.every(hasPeerIdForm)
 
-/** Replaces names and ID prefixes with full IDs. Go peers and releases before 1.1.0 would silently ignore them. */
+/** Replaces names and ID prefixes with full IDs. Go peers would silently ignore them. */
 export class AllocationNames {
   readonly #exchange: Exchange
   readonly #call: CallOptions | undefined

@@ -33,8 +33,7 @@ export interface BulkCalls {
    * every change was answered. Nothing is unpinned unless `changes` ends without an error. `command` is the operation's
    * label in the history.
    *
-   * Go peers and releases before 1.0.0 (format 3) get one request per change. Their unpins cannot be undone, and every
-   * pin is reported as `add`.
+   * Go peers get one request per change. Their unpins cannot be undone, and every pin is reported as `add`.
    */
   bulk(changes: Changes, options?: Options): AsyncIterable<BulkResult>
 }
@@ -46,9 +45,7 @@ const NO_ROUTE: ReadonlySet<number> = new Set([404, 405, 501])
 /** How long the result of asking a peer for the route is reused. Peers get upgraded, and the client fails over. */
 const PROBE_VALID_MS = 10_000
 
-/** How release 1.1.0 rejects an unpin with `request`. The error has no code of its own. */
-const UNKNOWN_REQUEST_KEY = 'or path, not "request"'
-const NO_VERSION_REMOVAL = 'the contacted peer is too old to remove versions in one operation: upgrade it'
+const NO_VERSION_REMOVAL = 'the contacted peer is a Go peer, and has no versions to remove'
 
 const headers = { 'content-type': NDJSON }
 
@@ -111,7 +108,7 @@ async function* streamed(exchange: Exchange, changes: AsyncIterable<Change>, o: 
     if ('type' in line) isComplete = line.changes === sent
     else {
       answered++
-      yield line.error.endsWith(UNKNOWN_REQUEST_KEY) ? { ...line, error: NO_VERSION_REMOVAL } : line
+      yield line
     }
   }
   if (!isComplete || answered !== sent)

@@ -47,12 +47,6 @@ export const pathParams = (path: string): Record<string, string> => {
   return { namespace, '*': rest.join('/') }
 }
 
-/**
- * The error for a range or format that the peer does not serve. Releases before 1.0.0 (format 3) ignore ranges and
- * formats, and send the whole file instead.
- */
-const unsupported = (what: string) => new RestError(501, `this peer does not serve ${what}: upgrade it, or use another`)
-
 /** Keeps the page of another server, such as the login form of a proxy, from being taken for content. */
 function checkType({ header }: TransportResponse, expected: string): void {
   const [type = ''] = (header('content-type') ?? '').split(';')
@@ -70,7 +64,8 @@ async function* cat(exchange: Exchange, path: string, { offset = 0, length, sign
   try {
     yield* exchange.download({ signal, params: pathParams(path), headers }, (response) => {
       checkType(response, CONTENT_TYPES.file)
-      if (isRange && response.status !== 206) throw unsupported('ranges')
+      if (isRange && response.status !== 206)
+        throw new RestError(501, 'the server has ignored the range: check the proxy in front of the peer')
     })
   } catch (err) {
     if (!(err instanceof RestError && err.status === 416)) throw err
@@ -81,7 +76,6 @@ function download(exchange: Exchange, path: string, options: DownloadOptions) {
   const { format, paths, skipsUnreadable, onSize, signal } = options
   const check = (response: TransportResponse) => {
     const { header } = response
-    if (header('content-type') === CONTENT_TYPES.file) throw unsupported(`the format ${format}`)
     checkType(response, CONTENT_TYPES[format])
     const size = header('content-length') ?? header('x-dag-size')
     if (size !== undefined) onSize?.(Number(size))

@@ -3,7 +3,7 @@ import { segment } from './account-calls.ts'
 import type { CallOptions, Exchange, RemovalOptions } from './exchange.ts'
 import type { RouteCalls } from './route-calls.ts'
 
-/** The gateway, sites and takedowns. Go peers and releases before 1.1.0 respond with 404. */
+/** The gateway, sites and takedowns. Go peers respond with 404. */
 export interface GatewayCalls {
   /** How browsers reach the gateway of the contacted peer. */
   gateway(options?: CallOptions): Promise<GatewayInfo>

@@ -11,10 +11,7 @@ import { editJson } from '../contract/edit-json.ts'
 import type { CallOptions } from './exchange.ts'
 import type { RouteCalls } from './route-calls.ts'
 
-/**
- * Methods for the history of unpinned and overwritten pins. Go peers and releases before 1.0.0 (format 3) respond with
- * 404.
- */
+/** Methods for the history of unpinned and overwritten pins. Go peers respond with 404. */
 export interface HistoryCalls {
   /**
    * Changes only the given options of the selected pins, as one operation. Yields a result for each pin. A pin that fails

@@ -61,7 +61,7 @@ export interface ClientOptions {
   readonly auth?: Credentials | undefined
   /**
    * Makes an administrator act in this account: pins, uploads, listings, events and history are then the account's. Go
-   * peers and releases before 1.0.0 (format 3) ignore this option.
+   * peers ignore this option.
    */
   readonly account?: string | undefined
   /** Timeout for a request, including reading its response. The default is 0, which means no limit. */
@@ -209,7 +209,7 @@ interface DeclaredCalls
   setLogLevels(levels: string, options?: CallOptions): Promise<string>
   /**
    * Creates an invitation on the contacted peer. Whoever has its token can obtain the cluster secret. An API without
-   * users accepts this call only from its own machine. Go peers and releases before 1.0.0 (format 3) respond with 404.
+   * users accepts this call only from its own machine. Go peers respond with 404.
    */
   invite(options?: InviteOptions & CallOptions): Promise<NewInvitation>
 }
@@ -323,7 +323,7 @@ export function clientWith(uploader: Uploader, options: ClientOptions): RestClie
     )
   const client: RestClient & Partial<Pick<RouteCalls, (typeof WITHOUT_METHOD)[number]>> = {
     ...calls,
-    ...operatorCalls(exchange, calls),
+    ...operatorCalls(exchange),
     ...adminCalls(exchange, calls),
     ...bulkCalls(exchange),
     ...accountCalls(exchange, calls),

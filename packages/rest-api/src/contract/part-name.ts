@@ -2,8 +2,8 @@
 import { type AddOptions, ClusterError, type FileMetadata } from '@cluster/interface'
 
 /**
- * Another name of the format `unixfs`. Go peers and releases before 1.2.0 ignore `preserve-mode` and `preserve-mtime`,
- * but they refuse this format before they store anything.
+ * Another name of the format `unixfs`. Go peers ignore `preserve-mode` and `preserve-mtime`, but they refuse this
+ * format before they store anything.
  */
 export const METADATA_FORMAT = 'unixfs-1.5'
 

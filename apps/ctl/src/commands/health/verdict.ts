@@ -36,7 +36,7 @@ With an account's token, it only checks that the account's backups are running.`
     const { flags } = await this.parse(Health)
     const session = await this.session(flags)
     const { client } = session
-    // Go peers and release 0.0.0 have no overview.
+    // Go peers have no overview.
     const overview = await requireRoute('gives no verdict', client.overview()).catch(async (err: unknown) => {
       const isRefused = err instanceof RestError && err.status === 403
       if (!isRefused || (await session.caller())?.isAdministrator !== false) throw err

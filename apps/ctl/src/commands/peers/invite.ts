@@ -47,7 +47,7 @@ An API without users creates tokens only for the peer's own user and root.
       if (revoke !== undefined) return revokeOne(session, revoke)
       return create(session, { ttlMs, uses, addresses: address?.split(',').map((each) => each.trim()) })
     }
-    // Go peers and releases before 1.0.0 (format 3) lack the routes.
+    // Go peers lack the routes.
     await requireRoute('has no invitations', run())
   }
 }

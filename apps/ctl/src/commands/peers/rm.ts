@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import type { PeerId, PeerRemoval } from '@cluster/interface'
-import { type RestClient, RestError } from '@cluster/rest-api/client'
+import type { RestClient } from '@cluster/rest-api/client'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
 import { departureLine, pausedText } from '../../format/moves.ts'
@@ -70,11 +70,8 @@ async function remove(client: RestClient, peer: PeerId, isForced: boolean): Prom
     if (last.wasMember === false) warnNotMember(peer)
     if (last.moved + last.short > 0) process.stderr.write(`${summaryText(escapeStrings(last))}\n`)
   } catch (err) {
-    // Release 1.0.0 (format 2) responds with an error if the peer to remove is not a member. Print only a warning, as
-    // for a current release.
-    if (err instanceof RestError && err.code === 'NOT_A_MEMBER') return warnNotMember(peer)
     if (!isUnknownRoute(err)) throw err
-    // Go peers and release 0.0.0 cannot stream the progress of a removal, so fall back to the plain request.
+    // Go peers cannot stream the progress of a removal, so fall back to the plain request.
     await client.peerRemove(peer)
   }
 }

@@ -87,7 +87,7 @@ On a terminal, it asks before it changes several pins.`
           `${change} ${isDryRun ? 'to be ' : ''}changed, ${keep > 0 ? `${keep} unchanged, ` : ''}${failed} failed`,
       })
     }
-    // Go peers and releases before 1.2.0 lack the route.
+    // Go peers lack the route.
     await requireRoute('cannot edit pins', run())
   }
 }

@@ -1,6 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
 import type { PinRequest } from '@cluster/interface'
-import { RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { pathArgument, pinOptionsArgument, requiredArgument } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
@@ -78,25 +77,13 @@ $ ipfs-cluster-ctl pin versions dataset`
     const { keep, follow: follows } = flags
     await requireCheckIfSite(session, name)
     const previous = follows ? undefined : await newestVersion(session, name)
-    const call = requireAccounts(client.setNamedPin(name, path, options, { keep, follows }))
-    const version = await (follows ? call.catch(explainEarlierRelease) : call)
+    const version = await requireAccounts(client.setNamedPin(name, path, options, { keep, follows }))
     noteFollowing(previous, 'no longer follows')
     noteFollowing(version, 'follows')
     await noteSites(session, version)
     const latest = flags.wait ? await waitForName(session, version, flags['wait-timeout']) : version
     await printList(out, versionFormat(session), (print) => print(latest))
   }
-}
-
-/**
- * Explains a refusal of `--follow`. A release before 1.2.0 does not know the parameter `follow`, and has no error code
- * of its own for that.
- */
-function explainEarlierRelease(err: unknown): never {
-  if (!(err instanceof RestError && /either the parameter cid or path|unknown .*\bfollow\b/.test(err.message)))
-    throw err
-  const why = 'the contacted peer cannot follow names: it runs an older release. Upgrade all peers'
-  throw new RestError(err.status, why, err.code, { cause: err })
 }
 
 /** The versions of a named pin, newest first. Throws ClientError if there are none. */

@@ -2,31 +2,25 @@ import { hasKnownHash, isDataOf } from '@cluster/connector-kit'
 import type { AbortOptions, BlockRun, CidText, PeerId } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import type { IpfsPort } from '../ipfs/index.ts'
-import { callOrDefault, pullBlock } from './fallbacks.ts'
+import { callOrDefault } from './fallbacks.ts'
 import type { RemotePeers } from './remote-peers.ts'
 
 export interface BlockFromDeps {
   readonly self: PeerId
   readonly ipfs: Pick<IpfsPort, 'blockGetRun'>
-  readonly remote: Pick<RemotePeers, 'pullBlocks' | 'blockGet'>
+  readonly remote: Pick<RemotePeers, 'pullBlocks'>
 }
-
-/** One block, which releases before 1.3.0 serve too, or a run. */
-export type Wanted = CidText | readonly CidText[]
 
 /** Reads from the disk of a peer, which may be this one. A block without an intact copy is undefined. */
 export async function blocksFrom(
   { self, ipfs, remote }: BlockFromDeps,
   peer: PeerId,
-  wanted: Wanted,
+  cids: readonly CidText[],
   { bytesMax, ...options }: { readonly bytesMax: number } & AbortOptions,
 ): Promise<BlockRun | 'unsupported'> {
-  const cids = typeof wanted === 'string' ? [wanted] : wanted
   // The connector verifies what it reads from its own disk.
   if (peer === self) return ipfs.blockGetRun(cids, { ...options, bytesMax })
-  const run = await (typeof wanted === 'string'
-    ? pullBlock(remote, peer, wanted, options)
-    : callOrDefault(remote, 'pullBlocks', peer, { cids, bytesMax }, options))
+  const run = await callOrDefault(remote, 'pullBlocks', peer, { cids, bytesMax }, options)
   if (run === 'unsupported') return run
   return cids.slice(0, Math.max(run.length, 1)).map((cid, i) => (isCopyOf(cid, run[i]) ? run[i] : undefined))
 }

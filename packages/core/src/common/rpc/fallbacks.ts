@@ -1,11 +1,10 @@
 /**
- * The calls that Go peers or earlier releases lack, and what stands in for them. A fallback also applies if a peer
+ * The calls that Go peers lack, and what stands in for them. A fallback also applies if a peer
  * refuses a call, as in crdt mode, or has not been asked for its release yet.
  */
 
 import {
   type AbortOptions,
-  type BlockRun,
   type CidText,
   type Clock,
   type PeerId,
@@ -18,39 +17,35 @@ import { callAll, PEER_TIMEOUT_MS, within, withMethods } from '@cluster/runtime'
 import { HOLDINGS, type Holding, lookUpHoldings } from './holdings.ts'
 import type { MemberReleases } from './member-releases.ts'
 import type { PeerLinks } from './peer-links.ts'
-import { accountQueries, isBefore, type Release } from './release.ts'
+import { accountsVersionOf } from './release.ts'
 import type { RemotePeers } from './remote-peers.ts'
 import type { ReportChunk } from './replica-report.ts'
 import { lacking } from './supplied.ts'
 
 type Remote<Name extends keyof RemotePeers> = Pick<RemotePeers, Name>
 
-/**
- * The first release with each method. `replicaReport` and `verifyLocal` are always sent, since their refusal shows that
- * a holder is alive.
- */
-const SINCE = {
-  blockGet: '1.0.0-format2',
-  overview: '1.0.0-format2',
-  history: '1.0.0-format3',
-  holdings: '1.0.0-format3',
-  invitations: '1.0.0-format3',
-  links: '1.0.0-format3',
-  pinSizes: '1.0.0-format3',
-  progress: '1.0.0-format3',
-  purge: '1.0.0-format3',
-  revokeInvitation: '1.0.0-format3',
-  beginUpload: '1.1.0',
-  blockOwners: '1.1.0',
-  orphans: '1.1.0',
-  readReplica: '1.1.0',
-  repoGcForced: '1.1.0',
-  sealBatch: '1.1.0',
-  hasContent: '1.2.0',
-  storeAll: '1.2.0',
-  pullBlocks: '1.3.0',
-  prepareAccountsV3: '2.0.0',
-} as const satisfies Partial<Record<keyof RemotePeers, Release>>
+/** The calls that a Go peer is not sent. `replicaReport` is sent, since its refusal shows that a holder is alive. */
+const NOT_SENT_TO_GO = [
+  'beginUpload',
+  'blockGet',
+  'blockOwners',
+  'hasContent',
+  'history',
+  'holdings',
+  'invitations',
+  'links',
+  'orphans',
+  'overview',
+  'pinSizes',
+  'progress',
+  'pullBlocks',
+  'purge',
+  'readReplica',
+  'repoGcForced',
+  'revokeInvitation',
+  'sealBatch',
+  'storeAll',
+] as const satisfies readonly (keyof RemotePeers)[]
 
 /** The reply that stands in for that of a peer without the method. */
 const DEFAULTS = {
@@ -63,7 +58,6 @@ const DEFAULTS = {
   beginUpload: 'stream',
   storeAll: 'stream',
   // Any other reply would claim something that the peer has not checked or done.
-  blockGet: 'unsupported',
   blockOwners: 'unsupported',
   hasContent: 'unsupported',
   holdings: 'unsupported',
@@ -71,7 +65,6 @@ const DEFAULTS = {
   purge: 'unsupported',
   readReplica: 'unsupported',
   sealBatch: 'unsupported',
-  verifyLocal: 'unsupported',
 } as const satisfies Partial<Record<keyof RemotePeers, unknown>>
 
 const RELEASE_TIMEOUT_MS = 2_000
@@ -93,41 +86,42 @@ export const isPreparedBy = async (calls: Promise<void>): Promise<boolean> =>
 /** Answers questions about releases from the records, and sends a connected peer no call that it is known to lack. */
 export function withReleases(remote: RemotePeers, releases: MemberReleases): RemotePeers {
   const releaseOf: RemotePeers['releaseOf'] = (peer, options) => releases.of(peer, options)
-  const lacks = (peer: PeerId, since: Release) => isBefore(releases.current(peer) ?? since, since)
   // The wrappers pass the arguments on unchanged, so their types do not matter here.
-  const methods = remote as Record<keyof typeof SINCE, (peer: PeerId, ...rest: never[]) => Promise<unknown>>
-  const checked = (Object.keys(SINCE) as (keyof typeof SINCE)[]).map((name) => [
+  const methods = remote as Record<
+    (typeof NOT_SENT_TO_GO)[number],
+    (peer: PeerId, ...rest: never[]) => Promise<unknown>
+  >
+  const checked = NOT_SENT_TO_GO.map((name) => [
     name,
     (peer: PeerId, ...rest: never[]) =>
-      lacks(peer, SINCE[name]) ? Promise.reject(lacking(name)) : methods[name](peer, ...rest),
+      releases.current(peer) === 'go' ? Promise.reject(lacking(name)) : methods[name](peer, ...rest),
   ])
   return withMethods(remote, {
     ...Object.fromEntries(checked),
-    ...accountQueries(releaseOf),
+    accountsVersion: async (peer, options) => accountsVersionOf(await releaseOf(peer, options)),
     releaseOf,
   } satisfies Partial<RemotePeers>)
 }
 
-export interface MembersBeforeDeps {
+export interface GoMembersDeps {
   readonly self: PeerId
   readonly peerSet: { storagePeers(): readonly PeerId[] }
   readonly remote: Remote<'releaseOf'>
   readonly clock: Clock
 }
 
-/** The members that run Go or a release before `release`, whether they are up or not. Unknown ones are left out. */
-export async function membersBefore(
-  { self, peerSet, remote, clock }: MembersBeforeDeps,
-  release: Release,
+/** The members that run Go, whether they are up or not. Unknown ones are left out. */
+export async function goMembers(
+  { self, peerSet, remote, clock }: GoMembersDeps,
   options: AbortOptions,
 ): Promise<PeerId[]> {
   const others = peerSet.storagePeers().filter((peer) => peer !== self)
   const ask = (peer: PeerId, to: AbortOptions) => remote.releaseOf(peer, to)
   const replies = await Array.fromAsync(callAll(others, ask, { ...options, clock, limitMs: RELEASE_TIMEOUT_MS }))
-  return replies.flatMap((reply) => ('value' in reply && isBefore(reply.value, release) ? [reply.peer] : [])).sort()
+  return replies.flatMap((reply) => ('value' in reply && reply.value === 'go' ? [reply.peer] : [])).sort()
 }
 
-/** A peer without an overview has only its identity. */
+/** A Go peer has no overview, only its identity. */
 export async function overviewOf(
   remote: Remote<'overview' | 'id'>,
   peer: PeerId,
@@ -139,7 +133,7 @@ export async function overviewOf(
   return { ...emptyOverview(peer, peername), version, error, ipfsError: ipfs.error }
 }
 
-/** A peer without `Links` lists the members instead, for which it calls each of them. Then `isChecked` is true. */
+/** A Go peer lists the members instead, for which it calls each of them. Then `isChecked` is true. */
 export async function linksOf(
   { remote, clock }: { readonly remote: Remote<'links' | 'swarmPeers' | 'peers'>; readonly clock: Clock },
   peer: PeerId,
@@ -159,27 +153,23 @@ export async function linksOf(
 }
 
 /**
- * How much of each DAG a peer has. A peer without `Holdings` is asked for each root block. Go serves no blocks, so only
- * the pins that are allocated to it are found. The result is empty if the peer does not trust this one.
+ * How much of each DAG a peer has. Of a Go peer, only the pins that are allocated to it are found. The result is empty
+ * if the peer does not trust this one.
  */
 export async function holdingsOf(
-  remote: Remote<'holdings' | 'blockGet' | 'status'>,
+  remote: Remote<'holdings' | 'status'>,
   peer: PeerId,
   cids: readonly CidText[],
   options: AbortOptions,
 ): Promise<readonly Holding[]> {
   const bytes = await ifSupported(remote.holdings(peer, cids, options))
   if (bytes !== undefined) return Array.from(bytes, (byte) => HOLDINGS[byte] ?? 'none')
-  const holding = async (cid: CidText): Promise<Holding> => {
-    const root = await ifSupported(remote.blockGet(peer, cid, options))
-    if (root?.length === 0) return 'none'
-    if ((await remote.status(peer, cid, options)).status === TrackerStatus.pinned) return 'pin'
-    return root === undefined ? 'none' : 'root'
-  }
+  const holding = async (cid: CidText): Promise<Holding> =>
+    (await remote.status(peer, cid, options)).status === TrackerStatus.pinned ? 'pin' : 'none'
   return (await ifSupported(lookUpHoldings(cids, holding))) ?? []
 }
 
-/** The sizes that a peer knows of whole DAGs. One without `PinSizes` knows none. */
+/** The sizes that a peer knows of whole DAGs. A Go peer knows none. */
 export async function dagSizesOn(
   remote: Remote<'pinSizes'>,
   peer: PeerId,
@@ -190,20 +180,7 @@ export async function dagSizesOn(
   return sizes.map((size) => (size && size.depth < 0 ? size.bytes : undefined))
 }
 
-/** Reads one block as a run. A peer without `PullBlocks` returns empty bytes for a block that it lacks. */
-export async function pullBlock(
-  remote: Remote<'pullBlocks' | 'blockGet'>,
-  peer: PeerId,
-  cid: CidText,
-  options: AbortOptions,
-): Promise<BlockRun | 'unsupported'> {
-  const run = await callOrDefault(remote, 'pullBlocks', peer, { cids: [cid], bytesMax: 0 }, options)
-  if (run !== 'unsupported') return run
-  const data = await callOrDefault(remote, 'blockGet', peer, cid, options)
-  return data === 'unsupported' ? data : [data]
-}
-
-/** A peer that cannot force a collection runs an ordinary one. */
+/** A Go peer cannot force a collection, and runs an ordinary one. */
 export async function collectGarbageOn(
   remote: Remote<'repoGcLocal' | 'repoGcForced'>,
   peer: PeerId,

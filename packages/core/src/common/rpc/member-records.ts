@@ -91,16 +91,21 @@ export class MemberRecords<T extends string> {
     return connections !== undefined || clock.monotonic() - askedAt < UNWATCHED_TTL_MS ? answer : undefined
   }
 
+  /** The answer of the peer itself. Throws the error of the call. */
+  async ask(peer: PeerId, { signal }: AbortOptions = {}): Promise<T> {
+    return this.current(peer) ?? unlessAborted(this.#query(peer), signal)
+  }
+
   /**
    * A peer's answer or, if it does not respond, its last one. If neither this peer nor a connected member has a
    * record, throws the error of the call.
    */
   async of(peer: PeerId, options: AbortOptions = {}): Promise<T> {
     const { signal } = options
-    const known = this.#deps.isConnected(peer) ? this.current(peer) : this.recorded(peer)
+    const known = this.#deps.isConnected(peer) ? undefined : this.recorded(peer)
     if (known !== undefined) return known
     try {
-      return await unlessAborted(this.#query(peer), signal)
+      return await this.ask(peer, options)
     } catch (err) {
       signal?.throwIfAborted()
       const last = this.recorded(peer) ?? (await this.#askMembers(peer, options))

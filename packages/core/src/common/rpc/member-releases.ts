@@ -1,11 +1,16 @@
-import type { PeerId } from '@cluster/interface'
-import { MemberRecords, type MemberRecordsDeps } from './member-records.ts'
-import { isBefore, RELEASES, type Release } from './release.ts'
+import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
+import { MemberRecords, type MemberRecordsDeps, type Records } from './member-records.ts'
+import { RELEASES, type Release } from './release.ts'
 import type { RemotePeers } from './remote-peers.ts'
 
 export interface MemberReleasesDeps extends MemberRecordsDeps {
   readonly remote: Pick<RemotePeers, 'releaseOf' | 'recordedRelease'>
 }
+
+/** Old releases do not write this file, so it shows that a peer has been upgraded. */
+export const RELEASES_FILE = 'peer-releases.json'
+
+const refusalOf = (peer: PeerId) => new ClusterError('OLD_RELEASE', { peers: [peer] })
 
 /** Records what each member runs (docs/internals/architecture.md#mixed-releases). */
 export class MemberReleases extends MemberRecords<Release> {
@@ -13,13 +18,37 @@ export class MemberReleases extends MemberRecords<Release> {
     super(deps, {
       subject: 'release',
       answers: RELEASES,
-      ask: (peer, options) => remote.releaseOf(peer, options),
+      async ask(peer, options) {
+        const release = await remote.releaseOf(peer, options)
+        if (release === 'old') deps.logger.error(refusalOf(peer).message)
+        return release
+      },
       askAbout: (other, peer, options) => remote.recordedRelease(other, peer, options),
     })
   }
 
-  /** Whether a peer is recorded as running Go or a release before `release`. */
-  isBefore(peer: PeerId, release: Release): boolean {
-    return isBefore(this.recorded(peer) ?? release, release)
+  override async open(...[members, store]: Parameters<MemberRecords<Release>['open']>): Promise<void> {
+    const createIfEmpty = async (records: Records<Release>) => Object.keys(records).length > 0 || store?.write({})
+    // An unreadable file is reported below, and a failing disk by the stores that matter more.
+    await store
+      ?.read()
+      .then(createIfEmpty)
+      .catch(() => undefined)
+    await super.open(members, store)
+  }
+
+  /** Whether a connected peer has answered as an old release. A mere record does not count: it may have been upgraded. */
+  isOld(peer: PeerId): boolean {
+    return this.recorded(peer) === 'old' && this.current(peer) === 'old'
+  }
+
+  /** Throws OLD_RELEASE. Makes no call. */
+  refuseIfOld(peer: PeerId): void {
+    if (this.isOld(peer)) throw refusalOf(peer)
+  }
+
+  /** Like `refuseIfOld`, but first asks a peer that has not answered since it connected. Throws the error of that call. */
+  async askWhetherOld(peer: PeerId, options: AbortOptions = {}): Promise<void> {
+    if ((await this.ask(peer, options)) === 'old') throw refusalOf(peer)
   }
 }

@@ -69,7 +69,7 @@ const decision = struct('ugorji', {
   type: field('t', text()),
   pin: field('p', pinCodec),
   decidedAt: field('i', uint()),
-  /** The request's `traceparent`. Releases before 1.0.0 ignore it. */
+  /** The request's `traceparent`. */
   trace: own('s', maybeText),
   operation: own('o', maybeText),
 })
@@ -244,7 +244,7 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: RUN_BYTES + BLOCK_BYTES_MAX,
   }),
-  /** For releases before 1.3.0. Returns a block if the peer has an intact copy, otherwise empty bytes. */
+  /** Returns a block if the peer has an intact copy, otherwise empty bytes. */
   'IPFSConnector.BlockGet': unary({
     ...small,
     as: 'blockGet',
@@ -270,7 +270,7 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: 2 * BATCH_BLOCKS,
   }),
-  /** Gives a small upload a lease of a minute, and stores all its blocks. Release 1.1.0 lacks this method. */
+  /** Gives a small upload a lease of a minute, and stores all its blocks. */
   'Upload.StoreAll': unary({
     as: 'storeAll',
     isBatched: true,
@@ -444,7 +444,7 @@ export const peerMethods = defineMethods({
     access: 'open',
     replyBytesMax: 4_096,
   }),
-  /** Returns what another member ran when the peer last heard of it, if it knows. Release 1.2.0 lacks this method. */
+  /** Returns what another member ran when the peer last heard of it, if it knows. */
   'Cluster.RecordedRelease': unary({
     ...small,
     as: 'recordedRelease',

@@ -46,11 +46,6 @@ export const progressReply = z
       isUnreachable: z.boolean().optional(),
       /** The pin has failed for good: this IPFS node cannot follow the links of a block. */
       isUndecodable: z.boolean().optional(),
-      /**
-       * An external IPFS node rejects the content. Only a leader of release 1.0.0 (format 3) reads this, to move the
-       * pin.
-       */
-      isRejected: z.boolean().optional(),
       /** The failure counts only for requests that are this old: blocks may still arrive, or the pin may still move. */
       timeoutMs: z.number().nonnegative().optional(),
       /** A lower bound, unless `sizing` is `done`. */

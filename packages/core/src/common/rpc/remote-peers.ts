@@ -25,15 +25,14 @@ export interface RemotePeers extends Callers<PeerMethods> {
   storeBatch(peer: PeerId, messages: AsyncIterable<BatchMessage>, options?: AbortOptions): Promise<void>
   logPin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
   logUnpin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
-  /** Resolves to undefined if the peer lacks the method. */
+  /** Resolves to undefined for a Go peer. */
   logEntries(peer: PeerId, entries: readonly Uint8Array[], options?: AbortOptions): Promise<number | undefined>
   logCommands(peer: PeerId, commands: readonly string[], options?: AbortOptions): Promise<Committed>
   /** The optional log commands and records that the peer can apply. */
   features(peer: PeerId, options?: AbortOptions): Promise<readonly string[]>
-  /** What the peer runs. In a running peer, this and the next two read the record of `MemberReleases`. */
+  /** What the peer runs. In a running peer, this and the next method read the record of `MemberReleases`. */
   releaseOf(peer: PeerId, options?: AbortOptions): Promise<Release>
-  accountSupport(peer: PeerId, options?: AbortOptions): Promise<'supported' | 'earlier' | 'go'>
-  /** The latest version of the accounts that the peer supports, or 0. */
+  /** The latest version of the accounts that the peer supports. It is 0 for a Go peer. */
   accountsVersion(peer: PeerId, options?: AbortOptions): Promise<number>
 }
 

@@ -3,7 +3,7 @@ import { type AbortOptions, type Block, ClusterError, type PeerId, type Pin } fr
 import { callers, ifSupported, type RpcClient } from '@cluster/rpc'
 import { oneByOne } from '@cluster/runtime'
 import { type PeerMethods, peerMethods, UNCONDITIONAL } from './methods.ts'
-import { accountQueries, queryRelease } from './release.ts'
+import { accountsVersionOf, queryRelease } from './release.ts'
 import type { RemotePeers } from './remote-peers.ts'
 
 export type PeerClient = Pick<RpcClient<PeerMethods>, 'call' | 'stream' | 'isOurs'> &
@@ -14,7 +14,7 @@ export function createRemotePeers(client: PeerClient): RemotePeers {
   const releaseOf: RemotePeers['releaseOf'] = (peer, options) => queryRelease(remote, peer, options)
   const remote: RemotePeers = {
     ...callers(client, peerMethods),
-    ...accountQueries(releaseOf),
+    accountsVersion: async (peer, options) => accountsVersionOf(await releaseOf(peer, options)),
     releaseOf,
     isGo: (peer) => !client.isOurs(peer),
     async info(peer, options) {
@@ -36,13 +36,14 @@ export function createRemotePeers(client: PeerClient): RemotePeers {
     },
     logPin: (peer, pin, options) => log(client, peer, 'pin', pin, options),
     logUnpin: (peer, pin, options) => log(client, peer, 'unpin', pin, options),
-    // Go peers and releases before 1.0.0 (format 3) lack `LogEntries`, `LogCommands` and `Features`.
+    // Go peers lack `LogEntries`, `LogCommands` and `Features`.
     logEntries: (peer, entries, options) => ifSupported(client.call(peer, 'Consensus.LogEntries', entries, options)),
     async logCommands(peer, commands, options) {
       const committed = await ifSupported(client.call(peer, 'Consensus.LogCommands', commands, options))
       if (committed !== undefined) return committed
-      const why = `the leader ${peer} ${client.isOurs(peer) ? 'runs an earlier release' : 'is a Go peer'}`
-      throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why: `cannot use accounts or named pins: ${why}` })
+      throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
+        why: `cannot use accounts or named pins: the leader ${peer} is a Go peer`,
+      })
     },
     features: (peer, options) => client.call(peer, 'Consensus.Features', undefined, options),
   }
@@ -59,7 +60,7 @@ async function log(
   // The plain call drops the condition and the grace period, so a leader that is not identified has to be asked.
   if ((decidedAt ?? trace ?? operation) !== undefined && (client.mayBeOurs ?? client.isOurs)(peer)) {
     const decision = { type, pin, decidedAt: decidedAt ?? UNCONDITIONAL, trace, operation }
-    // Go peers and release 0.0.0 lack `LogDecision`.
+    // Go peers lack `LogDecision`.
     if (await ifSupported(client.call(peer, 'Consensus.LogDecision', decision, options).then(() => true))) return
   }
   // A Go leader omits an empty expiry from its log, and Go peers then give the pin that of an earlier one, and unpin it

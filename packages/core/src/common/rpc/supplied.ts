@@ -57,9 +57,8 @@ export function completeRemotePeers(remote: SuppliedRemotePeers): RemotePeers {
     async releaseOf(peer, options) {
       const release = await queryRelease(complete, peer, options)
       // Without `features`, the later releases cannot be told from the first two.
-      return release === 'go' || remote.features !== undefined ? release : '1.2.0'
+      return release === 'go' || remote.features !== undefined ? release : '1.3.0'
     },
-    accountSupport: async () => 'earlier',
     accountsVersion: async () => 0,
   })
   return complete

@@ -29,8 +29,8 @@ export interface BeginUpload {
   readonly source?: PeerId | undefined
 }
 
-/** How a peer takes batches: from the caller, or also by fetching. Release 1.1.0 takes none with `unpin_disable`. */
-export type BatchSupport = 'none' | 'push' | 'fetch'
+/** How a peer takes batches: from the caller, or also by fetching. */
+export type BatchSupport = 'push' | 'fetch'
 
 export interface BatchHeader {
   readonly upload: string
@@ -66,18 +66,13 @@ export const beginUpload: Codec<BeginUpload> = mapped(
     key: field('k', text()),
     bytesMax: field('m', uint()),
     source: field('s', maybePeerId()),
-    // Inverted, so that the uploads of release 1.1.0, which cannot ask for the full check, always get it.
     trusts: field('t', bool()),
   }),
   ({ trusts, ...fields }): BeginUpload => ({ ...fields, verifies: !trusts }),
   ({ upload, key, bytesMax, source, verifies }) => ({ upload, key, bytesMax, source, trusts: !verifies }),
 )
 
-export const batchSupport = mapped(
-  text(),
-  (value): BatchSupport => (value === 'push' || value === 'fetch' ? value : 'none'),
-  String,
-)
+export const batchSupport = mapped(text(), (value): BatchSupport => (value === 'fetch' ? value : 'push'), String)
 
 const block = struct('ugorji', { cid: field('c', requiredCid()), data: field('d', bytesView({ isImmutable: true })) })
 

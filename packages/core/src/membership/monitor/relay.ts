@@ -46,10 +46,7 @@ export class MetricRelay implements Startable {
   #reported: { readonly hub: PeerId; readonly position: number } | undefined
   #readAt = Number.NEGATIVE_INFINITY
   #isCutOff = false
-  /**
-   * The peers whose latest ping says that they do not use the hub. Go peers and releases before 1.0.0 (format 3) never
-   * do.
-   */
+  /** The peers whose latest ping says that they do not use the hub. Go peers never do. */
   readonly #gossipers = new Set<PeerId>()
   #mode: string | undefined
 

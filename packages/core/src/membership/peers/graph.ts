@@ -6,8 +6,8 @@ import type { Link } from './connectivity.ts'
 import type { PeersDeps } from './deps.ts'
 
 /**
- * How long to wait for a peer's links. It is twice the usual timeout, because a Go peer or a release before
- * 1.0.0 (format 3) itself calls all other peers, and may wait a full timeout for one that hangs.
+ * How long to wait for a peer's links. It is twice the usual timeout, because a Go peer itself calls all other peers,
+ * and may wait a full timeout for one that hangs.
  */
 const TIMEOUT_MS = 2 * PEER_TIMEOUT_MS
 /** How long a peer waits for another peer, or for IPFS, while it lists its links. */

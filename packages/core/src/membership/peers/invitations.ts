@@ -27,8 +27,8 @@ export interface InvitationDeps extends WritableDeps {
 }
 
 /**
- * Each peer stores the invitations that it has created, so listing and revoking ask all members. Go peers and releases
- * before 1.0.0 (format 3) lack the methods, and have none.
+ * Each peer stores the invitations that it has created, so listing and revoking ask all members. Go peers lack the
+ * methods, and have none.
  */
 export class InvitationService {
   readonly #deps: InvitationDeps

@@ -16,7 +16,7 @@ const report = z.object({
   /** Set by a leader that leaves the coordinator's role to another peer. */
   coordinator: peer.optional(),
 })
-/** What a peer says in its pings about its links. Go peers and releases before 1.1.0 say nothing. */
+/** What a peer says in its pings about its links. Go peers say nothing. */
 export type LinksReport = z.infer<typeof report>
 
 const ping = z.object({ links: report })

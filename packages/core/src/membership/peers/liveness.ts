@@ -1,6 +1,5 @@
 import { type Monitor, millisOf, type PeerId, type PeerSet } from '@cluster/interface'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
-import type { PartSettings } from '../../common/settings/cluster.ts'
 import { decodePing } from './identity.ts'
 
 export interface LivenessDeps {
@@ -24,17 +23,14 @@ export const livePeers = ({ peerSet, monitor, self }: LivenessDeps): readonly Pe
   return peerSet.storagePeers().filter((peer) => peer === self || pinged.has(peer))
 }
 
-/** A task that one peer performs for the whole cluster. Only releases before 1.0.0 (format 3) still use `repinning`. */
-export type Task = 'expiry' | 'repinning'
+/** A task that one peer performs for the whole cluster. */
+export type Task = 'expiry'
 
 /**
- * Returns the cluster-wide tasks that a peer with these settings does not perform. The peer lists those tasks in its
+ * Returns the cluster-wide tasks that a peer does not perform. The peer lists those tasks in its
  * pings, so that other peers do not expect it to perform them.
  */
-export const skippedTasksOf = ({ disableRepinning }: PartSettings, { mayWrite }: ConsensusPolicy): readonly Task[] => [
-  ...(mayWrite ? [] : (['expiry'] as const)),
-  ...(!mayWrite || disableRepinning ? (['repinning'] as const) : []),
-]
+export const skippedTasksOf = ({ mayWrite }: ConsensusPolicy): readonly Task[] => (mayWrite ? [] : ['expiry'])
 
 /** Returns the peers that have not opted out of a task. */
 export const participantsOf = (task: Task, peers: readonly PeerId[], { monitor }: LivenessDeps): readonly PeerId[] =>

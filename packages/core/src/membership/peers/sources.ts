@@ -7,7 +7,7 @@ import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 export interface SourcesDeps {
   self: PeerId
   members: () => readonly PeerId[]
-  remote: Pick<RemotePeers, 'holdings' | 'blockGet' | 'status'>
+  remote: Pick<RemotePeers, 'holdings' | 'status'>
   clock: Clock
 }
 

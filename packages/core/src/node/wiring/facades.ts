@@ -59,7 +59,7 @@ function wireTasks(inputs: FacadeInputs): Tasks {
   const { self, clock, settings, logger, peerSet } = inputs.common
   const { capacity } = inputs.capacity
   const { adminStates, monitor, peerNames } = inputs.membership
-  const { remoteReplicas, gatedTracker, checker } = inputs.storage
+  const { gatedTracker, checker } = inputs.storage
   const { replicas, connectivity } = inputs.replication
   const { monitoring, historyMaintenance, placement, status, pins, accounts, reclaimer } = inputs.services
   return new Tasks({
@@ -72,7 +72,6 @@ function wireTasks(inputs: FacadeInputs): Tasks {
     monitor,
     peerNames,
     checker,
-    remoteReplicas,
     replicas,
     connectivity,
     monitoring,

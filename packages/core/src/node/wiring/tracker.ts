@@ -1,7 +1,8 @@
 import { dagSizesOn } from '../../common/rpc/fallbacks.ts'
 import { sourcesOf } from '../../membership/peers/index.ts'
+import type { ReplicaProbe } from '../../replication/replicas/guard.ts'
 import { ReplicaGuard } from '../../replication/replicas/guard.ts'
-import { RemoteReplicas } from '../../replication/replicas/remote-replicas.ts'
+import { remoteReplicasOf } from '../../replication/replicas/remote-replicas.ts'
 import { LatestReports } from '../../replication/replicas/report.ts'
 import { ReplicaRetention } from '../../replication/retention/index.ts'
 import { Adoption } from '../../storage/adoption/adoption.ts'
@@ -26,7 +27,7 @@ export interface TrackerInputs {
 
 interface RetentionParts {
   readonly reports: LatestReports
-  readonly remoteReplicas: RemoteReplicas
+  readonly remoteReplicas: ReplicaProbe
   readonly retention: ReplicaRetention
 }
 
@@ -101,11 +102,11 @@ export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerP
 }
 
 function wireRetention(inputs: TrackerInputs, { ledger, blockStore }: BlockParts): RetentionParts {
-  const { self, clock, remote, history, others, pinset, gatedPinset, policy, needs } = inputs.common
+  const { self, clock, remote, history, others, pinset, policy, needs } = inputs.common
   const { autoGc, guardedIpfs, removal } = inputs.capacity
   const { adminStates, identity } = inputs.membership
   const reports = new LatestReports()
-  const remoteReplicas = new RemoteReplicas({ state: gatedPinset, remote, clock, logger: inputs.ports.logger })
+  const remoteReplicas = remoteReplicasOf(remote, clock)
   // A handover counts only the replicas of other peers, so its guard needs no tracker.
   const guard = new ReplicaGuard({
     self,

@@ -16,7 +16,6 @@ import type { Reads, Writes } from '../../common/consensus.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { FailureLog } from '../../common/rpc/failure-log.ts'
-import type { MemberReleases } from '../../common/rpc/member-releases.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { PartSettings } from '../../common/settings/cluster.ts'
 import type { AdminStates, Connectivity, PeerService } from '../../membership/peers/index.ts'
@@ -58,7 +57,6 @@ export interface MoveDeps extends AllocationDeps {
   readonly policy: ConsensusPolicy
   readonly consensus: Reads & Writes
   readonly replicas: ReplicaObserver
-  readonly releases: Pick<MemberReleases, 'isBefore'>
   readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
   readonly needs: PinNeeds
   readonly versions: Versions

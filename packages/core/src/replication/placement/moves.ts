@@ -1,26 +1,20 @@
-import { type AbortOptions, ClusterError, type Moves, type PeerId } from '@cluster/interface'
+import { type AbortOptions, ClusterError, type Moves } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { assertWritable } from '../../common/consensus.ts'
-import { type MembersBeforeDeps, membersBefore } from '../../common/rpc/fallbacks.ts'
 import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../../membership/peers/index.ts'
 import type { PlacementDeps } from './deps.ts'
 import { Estimator, RATE_FROM_MS } from './estimator.ts'
-import { moversOf } from './reconciler/coordinator.ts'
 import { PendingCopies } from './reconciler/pending-copies.ts'
 import { Planner } from './reconciler/planner.ts'
 import { planRebalance } from './reconciler/rebalancing.ts'
 
-const THROTTLES = ['pause', 'limit'] as const
-
-export type MoveControlDeps = PlacementDeps & MembersBeforeDeps
-
 /** Reports, pauses and limits the background copying (docs/reference/peer-operations.md#moves). */
 export class MoveControl {
-  readonly #deps: MoveControlDeps
+  readonly #deps: PlacementDeps
   /** Shared by all callers, so that a client that polls gets a rate over a longer time. */
   readonly #estimator = new Estimator()
 
-  constructor(deps: MoveControlDeps) {
+  constructor(deps: PlacementDeps) {
     this.#deps = deps
   }
 
@@ -33,10 +27,9 @@ export class MoveControl {
     return this.#measure(options)
   }
 
-  async pause(options: AbortOptions = {}): Promise<void> {
+  async pause(): Promise<void> {
     assertWritable(this.#deps)
     await this.#deps.adminStates.set('pause', WHOLE_CLUSTER, NEVER_EXPIRES)
-    await this.#assertObeyed('pause', options)
   }
 
   async resume(): Promise<void> {
@@ -44,7 +37,7 @@ export class MoveControl {
     await this.#deps.adminStates.set('pause', WHOLE_CLUSTER, 0)
   }
 
-  async limit(bytesPerSecond: number | undefined, options: AbortOptions = {}): Promise<void> {
+  async limit(bytesPerSecond: number | undefined): Promise<void> {
     const { adminStates } = this.#deps
     assertWritable(this.#deps)
     if (bytesPerSecond === undefined) return adminStates.set('limit', WHOLE_CLUSTER, 0)
@@ -53,7 +46,6 @@ export class MoveControl {
         why: `the limit must be a positive whole number of bytes per second, not ${bytesPerSecond}`,
       })
     await adminStates.set('limit', WHOLE_CLUSTER, NEVER_EXPIRES, { bytesPerSecond })
-    await this.#assertObeyed('limit', options)
   }
 
   async #measure(options: AbortOptions): Promise<Moves> {
@@ -70,25 +62,6 @@ export class MoveControl {
     }
     const { sample } = backlog
     const { limit } = sample
-    const ignoredBy = await this.#ignoring(options)
-    return { copying, waiting, ...this.#estimator.of(sample), ...(limit !== undefined && { limit }), ignoredBy }
-  }
-
-  async #assertObeyed(what: (typeof THROTTLES)[number], options: AbortOptions): Promise<void> {
-    // The latest reports determine who moves the pins.
-    using _ = await this.#deps.replicas.survey(options)
-    const [peer] = await this.#ignoring(options)
-    if (peer === undefined) return
-    throw new ClusterError('BAD_REQUEST', {
-      why: `the ${what} is stored, but is not in effect: ${peer} moves the pins, and runs an earlier release, which ignores it. Upgrade that peer`,
-    })
-  }
-
-  /** Returns the peers that move pins, but know neither the pause nor the limit. */
-  async #ignoring(options: AbortOptions): Promise<readonly PeerId[]> {
-    const deps = this.#deps
-    if (!THROTTLES.some((what) => deps.adminStates.has(what, WHOLE_CLUSTER))) return []
-    const movers = moversOf(deps)
-    return (await membersBefore(deps, '1.1.0', options)).filter((peer) => movers.includes(peer))
+    return { copying, waiting, ...this.#estimator.of(sample), ...(limit !== undefined && { limit }) }
   }
 }

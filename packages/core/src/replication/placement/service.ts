@@ -29,7 +29,7 @@ import {
 import type { PlacementDeps } from './deps.ts'
 import { drainPeer } from './drain.ts'
 import { keptOnlyBy } from './kept-content.ts'
-import { MoveControl, type MoveControlDeps } from './moves.ts'
+import { MoveControl } from './moves.ts'
 import { checkPeer } from './peer-check.ts'
 import { type RebalanceOptions, rebalance } from './rebalance.ts'
 import { Reconciler } from './reconciler/reconciler.ts'
@@ -49,7 +49,7 @@ export class Placement {
   readonly versions: Versions
   readonly #deps: PlacementDeps
 
-  constructor(given: Omit<PlacementDeps & MoveControlDeps, 'versions'>) {
+  constructor(given: Omit<PlacementDeps, 'versions'>) {
     this.versions = new Versions(given)
     const deps = { ...given, versions: this.versions }
     this.#deps = deps

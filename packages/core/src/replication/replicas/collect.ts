@@ -1,4 +1,4 @@
-import { type AbortOptions, type Clock, errorText, isOneOf, TrackerStatus } from '@cluster/interface'
+import { type AbortOptions, type Clock, ClusterError, errorText, isOneOf, TrackerStatus } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
 import { Deadline, timedOutAfter, unlessAborted, untilAborted } from '@cluster/runtime'
@@ -82,7 +82,7 @@ async function readReport({ replicaReport, adminStates, clock }: CollectDeps, re
 }
 
 /**
- * The fallback for a peer that lacks the `ReplicaReport` RPC. Reads the statuses of the peer's unfinished pins, which
+ * The fallback for a Go peer, which lacks `ReplicaReport`. Reads the statuses of the peer's unfinished pins, which
  * it serves from memory. Such a peer does not report its applied log index, so it may not know a new pin yet. With
  * `isVerified`, a replica therefore counts only if the peer explicitly lists the pin as pinned.
  */
@@ -90,13 +90,15 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
   const { peer } = report
   const { isVerified } = options.request
   report.isReachable = true
-  report.kind = 'earlier'
+  report.kind = 'unknown'
   using idle = idleTimeout(clock, options)
   using first = timeout(clock, IDLE_TIMEOUT_MS, idle)
   const { ipfs } = await unlessAborted(remote.id(peer, { signal: first.signal }), first.signal)
   if (ipfs.error !== '') throw new Error(IPFS_DOWN + ipfs.error)
   report.ipfsId = ipfs.id
-  if ((await unlessAborted(remote.releaseOf(peer, first), first.signal)) === 'go') report.kind = 'go'
+  if ((await unlessAborted(remote.releaseOf(peer, first), first.signal)) !== 'go')
+    throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'PinTracker.ReplicaReport' })
+  report.kind = 'go'
   const filter = isVerified ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS
   if (isVerified) report.pinned = new CidSet()
   for await (const infos of untilAborted(remote.statusAll(peer, filter, { signal: idle.signal }), idle.signal)) {

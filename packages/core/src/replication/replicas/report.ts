@@ -35,18 +35,15 @@ export class Report {
   error = 'it has not replied'
   /** Whether the member's pinset was still behind the log index that the request asked for. */
   isBehind = false
-  /**
-   * The software that the member runs. Go peers and releases before 1.0.0 (format 3) have no reconciler. Such a release
-   * (`earlier`) keeps its replica after a pin is reallocated to other peers, but does not report that replica.
-   */
-  kind: 'current' | 'earlier' | 'go' = 'current'
+  /** What the member runs. Go peers have no reconciler. It is `unknown` if a peer refuses to report, and is no Go peer. */
+  kind: 'current' | 'go' | 'unknown' = 'current'
   role: ReconcilerRole = 'none'
   ipfsId: PeerId | undefined
   /** Another member that uses the same IPFS node as this one. The node's replicas count only for that other member. */
   sharesWith: PeerId | undefined
   /**
-   * The pins that the member explicitly listed as pinned. Only set if verification was requested and the member lacks
-   * the `ReplicaReport` RPC.
+   * The pins that the member explicitly listed as pinned. Only set if verification was requested and the member is a
+   * Go peer.
    */
   pinned: CidSet | undefined
   /** The number of pins that the member's tracker has yet to attempt. */
@@ -119,7 +116,7 @@ export class Report {
     if (!this.confirms) return 'unknown'
     const deviation = this.deviationOf(pin.cid)
     if (deviation !== undefined) return deviation
-    if (!isAllocatedTo(pin, this.peer)) return this.kind === 'earlier' ? 'unknown' : 'absent'
+    if (!isAllocatedTo(pin, this.peer)) return 'absent'
     return this.pinned === undefined || this.pinned.has(pin.cid) ? 'pinned' : 'unchecked'
   }
 }
@@ -138,8 +135,8 @@ export function discountSharedNodes(reports: readonly Report[]): void {
 }
 
 /**
- * Derives the state of an allocated replica from its tracker status. That status is available from Go peers and from
- * every release, but has no error code.
+ * Derives the state of an allocated replica from its tracker status. That status is available from Go peers too,
+ * but has no error code.
  */
 export function stateOfStatus({ status, error }: Pick<PinInfo, 'status' | 'error'>): ReplicaState {
   switch (status) {

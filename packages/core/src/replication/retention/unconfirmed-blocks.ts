@@ -58,7 +58,7 @@ export async function unconfirmedBlocks(
     const { pin } = observed
     if (await ipfs.protectsRemains(pin, options)) return onKept?.(pin.cid)
     const wasWhole = hadReplica(await ledger.get(pin.cid))
-    const isNew = !wasWhole && wasNeverComplete(deps, survey, observed)
+    const isNew = !wasWhole && wasNeverComplete(deps, observed)
     const isGivenUp = isFull && isNew && !(await deps.checker.hasAllBlocks(pin, options))
     if (isGivenUp && !needs.needsRoot(pin)) return
     const root = { ...pin, maxDepth: 0 }
@@ -106,17 +106,16 @@ export async function isAnyCollectable(
     const pin = await deps.state.get(cid)
     const [observed] = pin === undefined ? [] : await survey.observe([pin])
     if (observed === undefined || confirmedOf(observed) > 0) return true
-    if (!hadReplica(await deps.ledger.get(cid)) && wasNeverComplete(deps, survey, observed)) return true
+    if (!hadReplica(await deps.ledger.get(cid)) && wasNeverComplete(deps, observed)) return true
   }
   return false
 }
 
 /** Whether no member may hold the pin, and this peer has neither had it, nor stopped its download for lack of a source. */
-function wasNeverComplete({ self, replicas }: UnconfirmedDeps, { reports }: Survey, observed: ObservedPin): boolean {
+function wasNeverComplete({ self, replicas }: UnconfirmedDeps, observed: ObservedPin): boolean {
   return [...replicas.lastSeen.corrected(observed).replicas].every(([peer, state]) => {
     if (peer === self) return !['stalled', 'failed', 'repairing', 'damaged'].includes(state)
-    // A release before 1.0.0 (format 3) says nothing about the pins of other peers.
-    return !mayHold(state) || (state === 'unknown' && reports.get(peer)?.confirms === true)
+    return !mayHold(state)
   })
 }
 

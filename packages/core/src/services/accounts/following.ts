@@ -15,7 +15,6 @@ import {
   type WantedPin,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import { membersBefore } from '../../common/rpc/fallbacks.ts'
 import { pathSearch } from '../../storage/search/policy.ts'
 import type { AccountDeps } from './deps.ts'
 import { type Put, recordOfPin } from './plan.ts'
@@ -68,10 +67,6 @@ export async function assertCanFollow(
   const others = (await markedNames(deps, options)).filter((each) => each !== name && followingVersion(deps, each))
   if (others.length >= FOLLOWED_MAX)
     throw refusal(path, `${FOLLOWED_MAX} names follow a path already, which is the maximum. Set one of them to a CID`)
-  // If a member whose release is unknown leads with one before 1.2.0 later, that is a health condition.
-  const [outdated] = await membersBefore(deps, '1.2.0', options)
-  if (outdated !== undefined)
-    throw refusal(path, `${outdated} runs an earlier release, which would not look it up. Upgrade that peer`)
 }
 
 export const lookUp = (deps: AccountDeps, path: string, options: AbortOptions): Promise<ResolvedName> =>

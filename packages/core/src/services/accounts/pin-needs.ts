@@ -28,8 +28,7 @@ export function pinNeedsOf({ accountLog }: Pick<ConsensusSession, 'accountLog'>)
       return ownPinOf(pin) === undefined ? requesters : [...requesters, NO_ACCOUNT]
     },
     rootHandover(pin) {
-      // Without requests, the other peers may be Go peers or releases before 1.0.0 (format 3), which cannot confirm a
-      // root.
+      // Without requests, the other peers may be Go peers, which cannot confirm a root.
       if (requestersOf(pin).length === 0) return 'pin'
       // No other peer would take over the root of a removed direct request, so an account could block a drain with it.
       return pin.maxDepth < 0 && ownPinOf(pin) === undefined && !needsRoot(pin) ? 'nothing' : 'root'

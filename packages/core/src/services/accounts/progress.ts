@@ -65,8 +65,7 @@ export class ProgressReporter {
       return { timeoutMs: ipfs.progressTimeoutMs() }
     const reason = status === 'failed' ? cannotStoreReason(lastErrorCode) : undefined
     if (reason === undefined) return {}
-    if (reason !== 'rejected') return { timeoutMs: REPLACEMENT_MS }
-    if (!ipfs.acceptsAnyDag()) return { timeoutMs: REPLACEMENT_MS, isRejected: true }
+    if (reason !== 'rejected' || !ipfs.acceptsAnyDag()) return { timeoutMs: REPLACEMENT_MS }
     return mode === 'recursive' ? { isUndecodable: true } : {}
   }
 

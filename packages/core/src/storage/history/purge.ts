@@ -19,8 +19,8 @@ import { completeHistory, formerPins } from './queries.ts'
 const PURGE_TIMEOUT_MS = 3_600_000
 
 /**
- * Ends the undo grace period of one or all operations on every peer. Peers that run Go or a release before
- * 1.0.0 (format 3) keep no content for undo, so the result omits them.
+ * Ends the undo grace period of one or all operations on every peer. Peers that run Go keep no content for undo, so the
+ * result omits them.
  */
 export async function purgeAll(
   deps: UndoDeps,

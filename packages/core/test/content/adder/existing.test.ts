@@ -157,11 +157,13 @@ it("pinning a CID again replaces the administrator's options, but not an account
   expect(await cluster.pin(pinOf(cid, again))).toMatchObject(again)
 })
 
-it('the temporary upload of ctl 1.2.0 learns of a pin, and leaves it as it is', async () => {
+it('the temporary upload of ctl 1.2.0 is refused, since that would remove the existing pin afterwards', async () => {
   const { cluster, add, get } = await start('a pin')
   const { cid } = await add({})
   const temporary = addOptions({ expireAt: inHours(1), metadata: { [PinKey.uploadFor]: 'blog' } })
-  expect((await run(collect(cluster.add(upload(file('a', 'report')), temporary)))).at(-1)?.existed).toBe(true)
+  await expect(run(collect(cluster.add(upload(file('a', 'report')), temporary)))).rejects.toThrow(
+    'upgrade ipfs-cluster-ctl',
+  )
   const { name, expireAt, metadata } = await get(cid)
   expect([name, expireAt, metadata]).toEqual(['first', undefined, {}])
 })

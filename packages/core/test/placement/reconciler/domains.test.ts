@@ -1,7 +1,5 @@
 import { type PeerId, type PinListOptions, PinType, pinOf } from '@cluster/interface'
-import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { MemberReleases } from '../../../src/common/rpc/member-releases.ts'
-import { coordinatorOf } from '../../../src/replication/placement/reconciler/coordinator.ts'
+import { afterEach, describe, expect, it } from 'vitest'
 import { cidOf } from '../../support/cids.ts'
 import { PEERS, World } from '../../support/world.ts'
 
@@ -129,35 +127,6 @@ describe('pins are not topped up', () => {
     world.crash(2)
     await world.clock.advance(60_000)
     degrade()
-    expect(await copiesAfterGrace()).toEqual(new Set([2]))
-  })
-
-  function recordAsEarlier(earlier: string) {
-    const spy = vi.spyOn(MemberReleases.prototype, 'recorded')
-    onTestFinished(() => spy.mockRestore())
-    return spy.mockImplementation((peer) => (peer === earlier ? '1.0.0-format3' : '1.2.0'))
-  }
-
-  it('while the last peer of an earlier release is down', async () => {
-    world = await World.start(3)
-    recordAsEarlier(PEERS[2])
-    await world.clock.advance(60_000)
-    world.crash(2)
-    degrade()
-    expect(await copiesAfterGrace()).toEqual(new Set([1]))
-  })
-
-  it('until the last peer is upgraded, and until then the lowest ID coordinates', async () => {
-    world = await World.start(3)
-    world.leader = PEERS[2]
-    const earlier = recordAsEarlier(PEERS[0])
-    await world.clock.advance(60_000)
-    degrade()
-    expect(coordinatorOf(world.peer(2).deps)).toBe(PEERS[0])
-    // The first peer only pretends to be of an earlier release, so its own reconciler must stay out of this.
-    await world.first.deps.placement.reconciler.stop()
-    expect(await copiesAfterGrace()).toEqual(new Set([1]))
-    earlier.mockRestore()
     expect(await copiesAfterGrace()).toEqual(new Set([2]))
   })
 })

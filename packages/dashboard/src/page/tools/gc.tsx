@@ -31,7 +31,7 @@ function summaryOf(reports: readonly GcProgress[], nameOf: (report: GcProgress) 
   if (latest.left > 0) return { text: t.progress(nameOf(latest), done.length, all, removed), part: done.length / all }
   const failed = done.filter(({ error }) => error !== '').length
   const ran = done.filter((report) => report.error === '' || report.removed > 0)
-  // Go peers and releases before 1.2.0 report no bytes, and a sum without them would be wrong.
+  // Go peers report no bytes, and a sum without them would be wrong.
   const freed = ran.every(({ freedBytes }) => freedBytes !== undefined)
     ? ran.reduce((sum, { freedBytes = 0 }) => sum + freedBytes, 0)
     : undefined

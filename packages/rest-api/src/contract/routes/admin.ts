@@ -133,10 +133,6 @@ const moves = s.named('Moves', () =>
     waiting: s.doc(moveCount, 'pins that are to get another peer, but are not reallocated yet'),
     ...progressFields,
     limit: s.optional(s.count, 'in bytes per second; absent if there is no limit'),
-    ignoredBy: s.doc(
-      s.strings(s.peerId),
-      'peers that move pins, but run an earlier release, which ignores the pause and the limit',
-    ),
   }),
 )
 

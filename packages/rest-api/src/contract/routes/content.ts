@@ -29,7 +29,6 @@ export const addedOutput = s.named('AddedOutput', () =>
     bytes: s.omitEmpty(s.orUndefined(s.bigint)),
     size: s.omitEmpty(s.orUndefined(s.bigint)),
     allocations: s.omitEmpty(s.orUndefined(s.strings(s.peerId))),
-    existed: s.optional(s.onlyTrue, 'only for ctl 1.1.0 and 1.2.0'),
     kept: s.optional(
       s.string,
       'on the last line, if the root had a pin: the options that it keeps instead of those of the upload',

@@ -63,10 +63,6 @@ const takedown = s.named('Takedown', () =>
       path: s.optional(string, 'the blocked path, unless this is a list'),
       site: s.optional(s.object({ account: string, name: string }), 'the named pin, for a path of a site'),
       files: s.optional(s.strings(string), 'the CIDs that the site had at the path, which are blocked everywhere'),
-      outdatedPeers: s.keyed(
-        'outdated_peers',
-        s.optional(s.strings(string), 'when blocking: the members whose release applies just a part of the takedown'),
-      ),
       stillBlocked: s.keyed(
         'still_blocked',
         s.optional(string, 'when unblocking: a path of the same content that another takedown or a list blocks'),
@@ -84,7 +80,6 @@ const takedown = s.named('Takedown', () =>
       rules: undefined,
       site: undefined,
       files: undefined,
-      outdatedPeers: undefined,
       stillBlocked: undefined,
       ...value,
     }),

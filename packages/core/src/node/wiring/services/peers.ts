@@ -55,11 +55,11 @@ export function wirePeers(inputs: ServiceInputs): PeerParts {
     remote,
     isConnected,
     pingIntervalMs: settings.monitorPingIntervalMs,
-    leavesToOthers: () => skippedTasksOf(settings, policy),
+    leavesToOthers: () => skippedTasksOf(policy),
     isInSync: () => replicas.reporter.isInSync,
     linksReport: () => ({
       ...connectivity.report(),
-      coordinator: appointeeOf({ self, replicas, policy, consensus, connectivity, releases: inputs.common.releases }),
+      coordinator: appointeeOf({ self, replicas, policy, consensus, connectivity }),
     }),
     clock,
     logger,

@@ -17,7 +17,6 @@ export function wirePlacement(inputs: ServiceInputs, peers: PeerService): Placem
     peerSet,
     adminStates,
     connectivity,
-    releases: inputs.common.releases,
     allocator,
     inFlight,
     monitor,

@@ -3,7 +3,7 @@ import { RECONCILER_ROLES } from '../../../common/rpc/replica-report.ts'
 import type { Report } from '../../replicas/report.ts'
 import type { MoveDeps } from '../deps.ts'
 
-type Deps = Pick<MoveDeps, 'self' | 'consensus' | 'policy' | 'connectivity' | 'replicas' | 'releases'>
+type Deps = Pick<MoveDeps, 'self' | 'consensus' | 'policy' | 'connectivity' | 'replicas'>
 
 /** The members that could coordinate and whose settings allow the most reallocation, sorted by ID. */
 function candidatesOf({ connectivity, replicas }: Deps): readonly PeerId[] {
@@ -24,21 +24,13 @@ export function appointeeOf(deps: Deps): PeerId | undefined {
 }
 
 /**
- * Whether a member has the reconciler of release 1.0.0 (format 3), which knows neither the leader's role nor domains.
- */
-export const hasEarlierReconciler = ({ replicas, releases }: Deps): boolean =>
-  replicas.reports.values().some(({ peer, role }) => role !== 'none' && releases.isBefore(peer, '1.1.0'))
-
-/**
  * Returns the coordinator, the one peer that reallocates pins: the leader, or the peer that it appoints. Without a
- * leader, with a Go leader, or to agree with release 1.0.0 (format 3), it is the first candidate. Peers may then
- * disagree about it, but not about who has failed, and a move is written only if the pin's allocations are still those
- * that it planned for.
+ * leader, or with a Go leader, it is the first candidate. Peers may then disagree about it, but not about who has
+ * failed, and a move is written only if the pin's allocations are still those that it planned for.
  */
 export function coordinatorOf(deps: Deps): PeerId | undefined {
   const { leader } = deps.consensus.status()
   const candidates = candidatesOf(deps)
-  if (hasEarlierReconciler(deps)) return candidates[0]
   if (leader === deps.self && candidates.includes(leader)) return leader
   const ofLeader = leader === undefined || leader === deps.self ? undefined : deps.connectivity.reportOf(leader)
   return ofLeader === undefined ? candidates[0] : (ofLeader.coordinator ?? leader)

@@ -5,19 +5,14 @@ import { mayHold, type ObservedPin } from '../../replicas/observed.ts'
 import type { Survey } from '../../replicas/survey.ts'
 import { type AllocationHints, candidatesFor } from '../allocation.ts'
 import type { MoveDeps } from '../deps.ts'
-import { hasEarlierReconciler } from './coordinator.ts'
 import { Dispositions, hasHeardAll } from './dispositions.ts'
 import { type Desired, type Move, type Plan, plan } from './plan.ts'
 import { largestOf } from './units.ts'
 
 /** Whether to restore pins that have their minimum. That can wait for a better time, unless an operator asks for it. */
 function mayRestore(deps: MoveDeps): boolean {
-  const { settings, adminStates, replicas, releases } = deps
-  if (adminStates.has('rebalance', WHOLE_CLUSTER)) return true
-  const isUpgrading =
-    hasEarlierReconciler(deps) ||
-    replicas.reports.values().some(({ peer, isReachable }) => !isReachable && releases.isBefore(peer, '1.1.0'))
-  return !settings.disableRepinning && hasHeardAll(deps) && !isUpgrading
+  const { settings, adminStates } = deps
+  return adminStates.has('rebalance', WHOLE_CLUSTER) || (!settings.disableRepinning && hasHeardAll(deps))
 }
 
 /**

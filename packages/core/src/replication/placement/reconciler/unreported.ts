@@ -27,8 +27,7 @@ export const mayRetain = (guard: ReplicaGuard, observed: ObservedPin, peer: Peer
 /**
  * Asks a departing peer about content that is missing from its replica report. The peer may have the only copy of
  * content that it has not pinned. That happens if the content was added directly to its IPFS node, or arrived after its
- * pin attempt. Peers of releases before 1.0.0 (format 3) also do not report replicas that they keep from former
- * allocations. Go peers cannot be asked.
+ * pin attempt. Go peers cannot be asked.
  */
 export class UnreportedContent {
   readonly #deps: MoveDeps
@@ -63,19 +62,18 @@ export class UnreportedContent {
 
   #inDoubt({ peer, kind, confirms }: Report, pins: readonly ObservedPin[]): readonly ObservedPin[] {
     if (!confirms || kind === 'go') return []
-    if (kind === 'earlier') return pins.filter((each) => mayRetain(this.#deps.replicas.guard, each, peer))
     const unavailable = pins.filter((each) => !mayHold(each.replicas.get(peer)) && confirmedOf(each) === 0)
     const queried = unavailable.slice(0, this.#budget)
     this.#budget -= queried.length
     return queried
   }
 
-  async #mayStore({ peer, kind }: Report, observed: ObservedPin, options: AbortOptions): Promise<boolean> {
+  async #mayStore({ peer }: Report, observed: ObservedPin, options: AbortOptions): Promise<boolean> {
     const { pin } = observed
     const deps = this.#deps
     const ofRoot = { ...options, without: peer, isRootOnly: true, isLenient: true }
     const isRootNeeded = deps.needs.needsRoot(pin) && !isCovered(await deps.replicas.guard.confirm(pin, ofRoot))
-    const needsAll = kind === 'current' && !isAwaited(observed, peer) && !isRootNeeded
+    const needsAll = !isAwaited(observed, peer) && !isRootNeeded
     const call = async (to: AbortOptions) => {
       if (peer === deps.self) return needsAll ? hasContentToHandOver(deps, pin, to) : hasRoot(deps.ipfs, pin.cid, to)
       if (needsAll) return deps.remote.storesWhole(peer, pin.cid, to)

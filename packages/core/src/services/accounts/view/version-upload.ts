@@ -33,7 +33,6 @@ import {
   retentionOf,
   retentionText,
 } from '@cluster/interface'
-import { membersBefore } from '../../../common/rpc/fallbacks.ts'
 import type { Pinned } from '../../content/index.ts'
 import { holdersOf } from '../../pins/index.ts'
 import { assertSameSource, marksOfUpload } from '../backup-marks.ts'
@@ -65,11 +64,6 @@ interface Wanted {
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
-const cannotCompare = (who: string): ClusterError =>
-  new ClusterError('ACCOUNTS_UNSUPPORTED', {
-    why: `${who} runs an earlier release, which could lose one of two concurrent edits. Fix: upgrade all peers`,
-  })
-
 /** Checks all that can be checked before the content is read. Undefined for an upload that is no version. */
 export async function beginVersion(
   requests: AccountRequests,
@@ -94,8 +88,6 @@ export async function beginVersion(
   if (given.noPin || given.shard) throw badRequest('keep cannot be combined with no-pin or shard')
   await requests.begin(['add', 'pin'], options)
   await store.assertSupported(options)
-  const [outdated] = ifCurrent === undefined ? [] : await membersBefore(deps, '1.2.0', options)
-  if (outdated !== undefined) throw cannotCompare(outdated)
   const first = await review({ requests, given, options })
   const { versions, edited } = first
   if (isBackup([given, ...versions])) await store.assertMaySave(account, options)
@@ -206,15 +198,11 @@ async function commit({ requests, given, options }: Wanted, plan: Plan, uploaded
   }
   const id = versionId(requests.name, version)
   const seen = { account: requests.name, name: given.name, versions: versions.map(({ createdAt }) => createdAt) }
-  const isRequired = given.ifCurrent !== undefined
-  const dependsOnVersions = isRequired || isBackup([given]) || keepFor(plan, lacksFiles) !== plan.policy.last
-  const { merged } = await requests
-    .merge({ id, name: given.name }, planPut, options, (command) =>
-      dependsOnVersions ? ifSameVersions(seen, command, { isRequired }) : command,
-    )
-    .catch((err: unknown) => {
-      throw isRequired && isClusterError(err, 'BAD_REQUEST') ? cannotCompare('the leader') : err
-    })
+  const dependsOnVersions =
+    given.ifCurrent !== undefined || isBackup([given]) || keepFor(plan, lacksFiles) !== plan.policy.last
+  const { merged } = await requests.merge({ id, name: given.name }, planPut, options, (command) =>
+    dependsOnVersions ? ifSameVersions(seen, command) : command,
+  )
   return { version: id, merged, ...(loss !== undefined && { loss }) }
 }
 

@@ -1,4 +1,13 @@
-import { type AddedOutput, formatTime, isAllocatedTo, type Pin, PinKey, PinType, pinMarks } from '@cluster/interface'
+import {
+  type AddedOutput,
+  ClusterError,
+  formatTime,
+  isAllocatedTo,
+  type Pin,
+  PinKey,
+  PinType,
+  pinMarks,
+} from '@cluster/interface'
 import { catchUpBriefly } from '../../../common/catch-up.ts'
 import { isLasting } from '../../../common/merged-options.ts'
 import { ownPin } from '../../../common/own-pins.ts'
@@ -38,11 +47,11 @@ export function keptOf(wanted: Pin, pin: Pin): Pick<AddedOutput, 'kept' | 'keptN
 }
 
 /** Pins one root of an upload, and returns the pin that is in effect. An existing one loses nothing. */
-export async function commitRoot(job: Job, given: Pin, { cid, ...sized }: Root): Promise<Pin> {
+export async function commitRoot(job: Job, wanted: Pin, { cid, ...sized }: Root): Promise<Pin> {
   const { deps, owner, outputs, signal, by } = job
-  // ctl 1.1.0 and 1.2.0 upload to a temporary pin, and remove it unless they are told that it is another one.
-  const other = pinMarks(given).uploadFor === undefined ? undefined : await existingPin(job, cid)
-  const wanted = other === undefined ? given : { ...given, name: '', metadata: {}, expireAt: other.expireAt }
+  // Such a ctl would go on to remove the pin, also if it had existed before.
+  if (pinMarks(wanted).uploadFor !== undefined)
+    throw new ClusterError('BAD_REQUEST', { why: 'this is an upload of a ctl before 1.3.0: upgrade ipfs-cluster-ctl' })
   const { version, merged, loss } = (await owner?.pin(wanted, sized)) ?? {}
   if (version !== undefined) await outputs.amendLast(cid, { version, ...(loss && { loss }) })
   const pin =
@@ -50,9 +59,7 @@ export async function commitRoot(job: Job, given: Pin, { cid, ...sized }: Root):
       ? await deps.pins.pin(wanted, { signal, isUpload: true, merges: true, ...(by && { by }) })
       : await heldFor(job, wanted, merged)
   const kept = keptOf(wanted, pin)
-  if (other !== undefined)
-    await outputs.push({ name: '', cid, bytes: undefined, size: undefined, allocations: [], existed: true }, true)
-  else if (kept !== undefined) await outputs.amendLast(cid, kept)
+  if (kept !== undefined) await outputs.amendLast(cid, kept)
   // The other peers have the only copy, and protect it from garbage collection only briefly unless they see the pin.
   if (!isAllocatedTo(pin, deps.self)) deps.policy.sync.publish()
   if (sized.size !== undefined) deps.capacity.sizes.known.record(pin, sized.size)

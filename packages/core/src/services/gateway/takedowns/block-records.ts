@@ -29,6 +29,7 @@ export function blockOf(record: GatewayRecord): Block {
   const { fields } = record
   const site = siteIdOf(claimOf(record))
   return {
+    // Up to 1.3.0, `path` of a site's takedown may be the CID of its file.
     path: fields['site-path'] ?? fields.path ?? '',
     reason: fields.reason ?? '',
     createdAt: createdAtOf(record),
@@ -39,18 +40,13 @@ export function blockOf(record: GatewayRecord): Block {
   }
 }
 
-/**
- * Release 1.1.0 applies only the field `path`. The CID of a file covers all hosts and versions there. That of a
- * directory would stop matching with the first change in it, so a directory keeps its host. A repeated takedown keeps
- * the field, so that it lifts nothing there.
- */
-export function blockEntry(block: Block, isFile: boolean, stored: GatewayRecord | undefined): Entry {
+export function blockEntry(block: Block): Entry {
   const { path, reason, createdAt, site, files, versions, isExpanded } = block
   const fields = {
-    path: (site && stored?.fields.path) ?? (isFile ? `/ipfs/${files[0]}` : path),
+    path,
     reason,
     'created-at': String(createdAt),
-    ...(site && { 'site-path': path, account: site.account, generation: String(site.generation), name: site.name }),
+    ...(site && { account: site.account, generation: String(site.generation), name: site.name }),
     ...(files.length > 0 && { files: files.join(' ') }),
     ...(versions.length > 0 && { versions: versions.join(' ') }),
     ...(site && isExpanded && { expanded: 'true' }),

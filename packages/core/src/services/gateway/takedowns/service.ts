@@ -2,6 +2,7 @@ import {
   type AbortOptions,
   ADMIN_ACCOUNT,
   type ChangeOptions,
+  type CidText,
   ClusterError,
   type Denylist,
   errorText,
@@ -10,7 +11,6 @@ import {
   type TakedownApi,
 } from '@cluster/interface'
 import { assertWritable } from '../../../common/consensus.ts'
-import { type MembersBeforeDeps, membersBefore } from '../../../common/rpc/fallbacks.ts'
 import { asOperation } from '../../../storage/history/operation.ts'
 import { type AddDeps, add } from '../../content/index.ts'
 import {
@@ -29,7 +29,7 @@ import type { LoaderDeps } from './list-loader.ts'
 import { LIST_BYTES_MAX, parseList } from './list-parser.ts'
 import { LiveDenylist } from './live-denylist.ts'
 import { badRequest, pathOf, quoted } from './paths.ts'
-import { type Found, SiteLookup, type SiteLookupDeps } from './site-lookup.ts'
+import { SiteLookup, type SiteLookupDeps } from './site-lookup.ts'
 import { SiteRoots } from './site-roots.ts'
 import { createdAtOf, currentLists, listAddOptions, oldestFirst } from './stored-lists.ts'
 
@@ -40,7 +40,7 @@ const LISTS_MAX = 32
 const CIDS_MAX = 200
 const LIST_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/
 
-export type TakedownDeps = SiteLookupDeps & LoaderDeps & MembersBeforeDeps & AddDeps & { readonly state: StateReader }
+export type TakedownDeps = SiteLookupDeps & LoaderDeps & AddDeps & { readonly state: StateReader }
 
 const shown = ({ path, reason, createdAt, site, files }: Block): Takedown => ({
   path,
@@ -122,22 +122,17 @@ export class TakedownService implements TakedownApi {
         path: path.text,
         reason: given ?? before.reason,
         site: site ?? before.site,
-        files: merged(
-          found.map(({ cid }) => cid),
-          before.files,
-        ),
+        files: merged(found, before.files),
         versions: merged(site === undefined ? [] : this.#sites.versionsOf(site), before.versions),
       }
-      return blockEntry(block, found[0]?.isFile === true, stored)
+      return blockEntry(block)
     }
     await writeRecord(this.#deps, { kind: 'block', key: path.key }, decide, options)
     if (failure !== undefined) {
       const why = `the path is now blocked on the site, but the file's own CID is not, so repeat the takedown (${failure})`
       throw new ClusterError('CONTENT_UNAVAILABLE', { cid: path.text, why })
     }
-    // Earlier releases apply only one path of a site's takedown.
-    const outdated = block.site === undefined ? [] : await membersBefore(this.#deps, '1.2.0', options)
-    return { ...shown(block), ...(outdated.length > 0 && { outdatedPeers: outdated }) }
+    return shown(block)
   }
 
   async unblock(input: string, options: ChangeOptions = {}): Promise<Takedown> {
@@ -185,7 +180,7 @@ export class TakedownService implements TakedownApi {
   async #lookUp(
     path: BlockedPath,
     options: AbortOptions,
-  ): Promise<Pick<Block, 'site'> & { found: Found[]; failure?: string }> {
+  ): Promise<Pick<Block, 'site'> & { found: CidText[]; failure?: string }> {
     if (path.root.host === undefined || this.#deps.consensus.accountLog === undefined) return { found: [] }
     await this.#begin(options)
     const site = await this.#sites.siteAt(path.root)
@@ -225,7 +220,7 @@ export class TakedownService implements TakedownApi {
     const [, root] = /^\/ipfs\/([^/]+)\/./.exec(text) ?? []
     const path = pathOf(text)
     if (root === undefined || path === undefined) return []
-    return (await this.#sites.filesIn(root, [root], path, options)).map(({ cid }) => `/ipfs/${cid}`)
+    return (await this.#sites.filesIn(root, [root], path, options)).map((cid) => `/ipfs/${cid}`)
   }
 
   /** Removes the records that release 1.1.0 has stored for the path under the site's other hosts and its versions. */

@@ -20,11 +20,6 @@ export type SiteLookupDeps = RecordDeps &
   Pick<SiteRootsDeps, 'domains'> &
   Pick<GatewaySource, 'open'>
 
-export interface Found {
-  readonly cid: CidText
-  readonly isFile: boolean
-}
-
 export class SiteLookup implements SiteRootsDeps {
   readonly domains: () => readonly string[]
   readonly #deps: SiteLookupDeps
@@ -61,7 +56,7 @@ export class SiteLookup implements SiteRootsDeps {
    * Returns what is at the path in the served version, or else in the newest one that has it. Rules and `404.html` are
    * left out, since their pages also answer other paths. Throws if a version cannot be read.
    */
-  async filesAt(site: SiteId, path: ContentPath, options: AbortOptions): Promise<Found[]> {
+  async filesAt(site: SiteId, path: ContentPath, options: AbortOptions): Promise<CidText[]> {
     const served = servedVersion(this.#store.tables, site)
     const complete = this.#requestsOf(site).flatMap(({ cid, status }) => (status === 'pinned' ? cid : []))
     return this.filesIn(site.name, [served ?? [], complete].flat(), path, options)
@@ -73,7 +68,7 @@ export class SiteLookup implements SiteRootsDeps {
     versions: readonly CidText[],
     path: ContentPath,
     { signal }: AbortOptions,
-  ): Promise<Found[]> {
+  ): Promise<CidText[]> {
     const rests = [...readingsOf(path)].flatMap((rest) => [...pagesOf(rest), `${rest}/index.html`])
     const expired = () => new ClusterError('CONTENT_UNAVAILABLE', { cid: name, why: 'no holder answered in time' })
     using deadline = new Deadline(this.#deps.clock, LOOKUP_MS, { signal, expired })
@@ -89,16 +84,15 @@ export class SiteLookup implements SiteRootsDeps {
     return tables.named(account, name).versions.flatMap((createdAt) => tables.requestAt(account, createdAt) ?? [])
   }
 
-  async #find(version: CidText, rests: readonly string[], signal: AbortSignal): Promise<Found[]> {
-    const { readNode, resolvePath } = await import('@cluster/exporter')
+  async #find(version: CidText, rests: readonly string[], signal: AbortSignal): Promise<CidText[]> {
+    const { resolvePath } = await import('@cluster/exporter')
     const read = await this.#deps.open(version, { signal })
     const get = (cid: CID) => read(`${cid}`, { signal })
-    const found: Found[] = []
+    const found: CidText[] = []
     for (const rest of rests) {
       try {
         const { cid, isInside } = await resolvePath(get, `/ipfs/${version}/${rest}`, { signal })
-        if (isInside || isEmptyBlock(cidRoot(`${cid}`))) continue
-        found.push({ cid: `${cid}`, isFile: (await readNode(get, { cid, bytes: await get(cid) })).type === 'file' })
+        if (!isInside && !isEmptyBlock(cidRoot(`${cid}`))) found.push(`${cid}`)
       } catch (err) {
         if (!isClusterError(err, 'PATH_NOT_FOUND')) throw err
       }

@@ -26,7 +26,7 @@ import { spoolGuard } from '../../../capacity/state-disk.ts'
 import { assertWritable } from '../../../common/consensus.ts'
 import { logBulkChange } from '../../../common/log-lines.ts'
 import { isOnlyRequested, isRequested, ownPin } from '../../../common/own-pins.ts'
-import { membersBefore } from '../../../common/rpc/fallbacks.ts'
+import { goMembers } from '../../../common/rpc/fallbacks.ts'
 import { formatOperation, newOperation } from '../../../storage/history/operation.ts'
 import type { BulkDeps } from '../deps.ts'
 import { type PlanOptions, planPin, refuse } from '../pin.ts'
@@ -158,7 +158,7 @@ export class BulkOperation implements Disposable {
     const { maxRemovals: max = Number.POSITIVE_INFINITY } = this.#options
     if (removals > max) throw new ClusterError('TOO_MANY_REMOVALS', { removals, max })
     this.#invalid = invalid
-    if (removals > 0) this.#withoutHistory = await membersBefore(this.#deps, '1.0.0-format3', this.#options)
+    if (removals > 0) this.#withoutHistory = await goMembers(this.#deps, this.#options)
   }
 
   /**

@@ -22,7 +22,7 @@ import type { ConsensusPolicy } from '../../../common/consensus-policy.ts'
 import { ExpiringSet } from '../../../common/expiring-set.ts'
 import type { IpfsPort } from '../../../common/ipfs/index.ts'
 import { pinnedHere } from '../../../common/pinned-here.ts'
-import { type BlockFromDeps, blocksFrom, type Wanted } from '../../../common/rpc/block-from.ts'
+import { type BlockFromDeps, blocksFrom } from '../../../common/rpc/block-from.ts'
 import { firstResult, HEDGE_MS } from './hedge.ts'
 import { Link, type Request, type Window } from './link.ts'
 
@@ -138,8 +138,6 @@ export class BlockReader {
   readonly #slow: ExpiringSet
   /** Go peers, and in crdt mode the peers that do not trust this one. */
   readonly #refusing: ExpiringSet
-  /** Those, and releases before 1.3.0. */
-  readonly #refusingRuns: ExpiringSet
   #onLocalMiss: (miss: LocalMiss) => void = () => {}
 
   constructor(deps: BlockReaderDeps) {
@@ -148,7 +146,6 @@ export class BlockReader {
     this.#ipfsLink = new Link(deps.clock, IPFS_WINDOW)
     this.#slow = new ExpiringSet(deps.clock, SLOW_TTL_MS)
     this.#refusing = new ExpiringSet(deps.clock, REFUSAL_TTL_MS)
-    this.#refusingRuns = new ExpiringSet(deps.clock, REFUSAL_TTL_MS)
   }
 
   /** Sets the listener for the blocks of which this peer has no intact copy, whether or not it should have one. */
@@ -202,7 +199,7 @@ export class BlockReader {
 
   async #pull(session: Session, cids: readonly CidText[], bytesMax: number, demand: Demand): Promise<BlockRun> {
     if (session.networkBlocks > 0) return []
-    const found = await this.#fromPeers({ ...session, skipped: this.#refusingRuns }, cids, bytesMax, demand)
+    const found = await this.#fromPeers({ ...session, skipped: this.#refusing }, cids, bytesMax, demand)
     return 'unanswered' in found ? [] : found
   }
 
@@ -286,14 +283,18 @@ export class BlockReader {
   }
 
   async #blockFromPeers(session: Session, cid: CID, demand: Demand): Promise<Uint8Array | Miss> {
-    const found = await this.#fromPeers(session, cidFromBytes(cid.bytes), 0, demand)
+    const found = await this.#fromPeers(session, [cidFromBytes(cid.bytes)], 0, demand)
     return 'unanswered' in found ? found : found[0]
   }
 
-  async #fromPeers(session: Session, wanted: Wanted, bytesMax: number, demand: Demand): Promise<FoundRun | Miss> {
+  async #fromPeers(
+    session: Session,
+    cids: readonly CidText[],
+    bytesMax: number,
+    demand: Demand,
+  ): Promise<FoundRun | Miss> {
     const { clock, self } = this.#deps
     const { reach, pin, hint, skipped, silent } = session
-    const cids = typeof wanted === 'string' ? [wanted] : wanted
     const peers = this.#candidates(session, cids)
     const lacking: PeerId[] = []
     const requests = new Map<PeerId, Request>()
@@ -303,7 +304,7 @@ export class BlockReader {
       const request = { bytesMax, timeoutMs, demand, signal }
       requests.set(peer, request)
       try {
-        const run = await this.#linkTo(peer).run(request, (to) => blocksFrom(this.#deps, peer, wanted, to))
+        const run = await this.#linkTo(peer).run(request, (to) => blocksFrom(this.#deps, peer, cids, to))
         if (run === 'unsupported') return void skipped.add(peer)
         this.#refusing.delete(peer)
         const missed = peer === self ? cids[run.indexOf(undefined)] : undefined

@@ -172,8 +172,8 @@ export class BlockStore implements Startable {
   }
 
   /**
-   * Stores the block stream of a Go peer or a release before 1.2.0. A stream names no lease, so it gets an anonymous
-   * one, and its last block is taken for its root.
+   * Stores the block stream of a Go peer. A stream names no lease, so it gets an anonymous one, and its last block is
+   * taken for its root.
    */
   async storeStream(stream: AsyncIterable<Block>, { signal }: AbortOptions = {}): Promise<void> {
     const lease = this.#begin(plainTerms(randomUUID()), { isShort: true })
