@@ -185,7 +185,7 @@ export async function askToJoin(
       return
     } catch (err) {
       signal.throwIfAborted()
-      if (isOneOf(err, ['RPC_NOT_AUTHORIZED', 'WRONG_CLUSTER', 'BACKUPS_EXPOSED']))
+      if (isOneOf(err, ['RPC_NOT_AUTHORIZED', 'WRONG_CLUSTER', 'BACKUPS_EXPOSED', 'OLD_RELEASE']))
         throw new ClusterError('JOIN_REFUSED', { address, why: errorText(err) }, { cause: err })
       const failure = `bootstrap to ${address} failed: ${errorText(err)}`
       if (!logged.has(failure)) logger.warn(`${failure}; retrying`)

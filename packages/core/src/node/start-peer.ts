@@ -7,15 +7,18 @@ import {
   type DataFolder,
   errorText,
   type PeerId,
+  type Startable,
 } from '@cluster/interface'
 import { metricCodec } from '@cluster/rpc'
 import { Stops, silentLogger, systemClock, systemRandom, unlessAborted } from '@cluster/runtime'
 import { releaseBallastToOpen } from '../capacity/ballast.ts'
 import { FolderDisk, type StateDisk } from '../capacity/state-disk.ts'
 import { ipfsPortOf } from '../common/ipfs/index.ts'
-import type { MemberReleases } from '../common/rpc/member-releases.ts'
+import { withReleases } from '../common/rpc/fallbacks.ts'
+import { MemberReleases } from '../common/rpc/member-releases.ts'
 import { peerHandlers } from '../common/rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../common/rpc/rpc-remote-peers.ts'
+import { completeRemotePeers } from '../common/rpc/supplied.ts'
 import { checkRepository, recordRepository } from '../storage/adoption/repository.ts'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
 import { credentialPolicyOf } from './credentials.ts'
@@ -26,10 +29,11 @@ import { libp2pNetwork } from './libp2p-network.ts'
 import { Lifecycle } from './lifecycle.ts'
 import { migrate } from './migrations.ts'
 import { type ClusterNetwork, standaloneNetwork } from './network.ts'
+import { refuseOldCluster, withoutOldPeers, withoutOldSenders } from './old-peers.ts'
 import type { PeerPorts } from './peer-adapters.ts'
 import { PeerFacts } from './peer-facts.ts'
 import type { ConsensusContext, ConsensusFactory, PeerOptions } from './peer-options.ts'
-import { remotePeersOf, replicationGuard } from './releases.ts'
+import { replicationGuard } from './releases.ts'
 import { storesIn } from './stores.ts'
 import { WebhooksSlot } from './webhooks-slot.ts'
 
@@ -114,13 +118,16 @@ async function hold({ folder, keepAlive = true }: PeerOptions): Promise<() => vo
 }
 
 async function contextOf(options: PeerOptions, platform: Platform, stops: Stops) {
-  const network = options.network ?? (await networkOf(options, platform))
-  stops.add(() => network.stop())
-  const { settings, self = network.self, connections = network.connections } = options
-  const { isConnected = (peer: PeerId) => network.connections.isConnected(peer) } = options
-  const supplied = options.remote ?? createRemotePeers(network.client)
-  const { remote, releases } = remotePeersOf(supplied, { ...platform, self, isConnected, connections })
+  const bare = options.network ?? (await networkOf(options, platform))
+  stops.add(() => bare.stop())
+  const { settings, self = bare.self, connections = bare.connections } = options
+  const { isConnected = (peer: PeerId) => bare.connections.isConnected(peer) } = options
+  const clientOn = ({ client }: ClusterNetwork) => completeRemotePeers(options.remote ?? createRemotePeers(client))
+  const logger = platform.logger.child('cluster')
+  const releases = new MemberReleases({ ...platform, logger, remote: clientOn(bare), self, isConnected, connections })
   stops.add(() => releases.stop())
+  const network = withoutOldPeers(bare, releases)
+  const remote = withReleases(clientOn(network), releases)
   const context: ConsensusContext = {
     ...platform,
     self,
@@ -157,7 +164,7 @@ async function open<Session extends ConsensusSession>(
   const provider = consensus(context)
   const { folder } = provider
   const repository = await checkRepository(options.ipfs, folder)
-  if (folder) await releaseBallastToOpen(folder.path).then(() => migrate(folder, context))
+  if (folder) await releaseBallastToOpen(folder.path)
   // The RPC server must listen while the provider prepares, and answers STARTING until there is a peer.
   let serving: AssembledPeer | undefined
   const served = () => {
@@ -186,23 +193,19 @@ async function open<Session extends ConsensusSession>(
   options.ipfs.serveStrangersIf?.(() => serving?.internals.backupGuard.mayServeStrangers === true)
   // Register all protocols before the first connection is made. Go peers cache the protocol list from the first libp2p
   // identify response, so they would miss protocols registered later.
-  for (const component of [server, provider, network, options.ipfs, ...(listeners ? [listeners] : [])]) {
-    signal.throwIfAborted()
-    if (component !== network) stops.add(() => component.stop())
-    await component.start()
+  const start = async (...components: readonly Startable[]) => {
+    for (const component of components) {
+      signal.throwIfAborted()
+      if (component !== network) stops.add(() => component.stop())
+      await component.start()
+    }
   }
+  await start(server, provider, network)
+  await refuseOldCluster(folder, network.knownPeers, releases, { signal })
+  if (folder) await migrate(folder, context)
+  await start(options.ipfs, ...(listeners ? [listeners] : []))
   await provider.prepare({ signal })
-  const pubsubOf: PeerPorts['pubsubOf'] = (others, { findsPeersByMetrics }) =>
-    options.pubsub ??
-    // If peers find each other by their metrics, there is nobody to send the first ones to.
-    (findsPeersByMetrics ? gossipOf(options.libp2p) : undefined) ??
-    new DirectPubSub({
-      subscribers,
-      client: network.client,
-      recipients: () => others().filter(isConnected),
-      clock,
-      logger,
-    })
+  const pubsubOf = pubsubFactory(options, context, subscribers, releases)
   const disk = folder && new FolderDisk(folder.path, { clock, logger: logger.child('diskinfo') })
   const { stateDisk = disk, freeBytes = ipfs.freeBytes } = options
   const ports = {
@@ -240,6 +243,23 @@ async function open<Session extends ConsensusSession>(
   const facts = new PeerFacts({ ipfs: options.ipfs, freeBytes, stateFolder: folder?.path, clock })
   const offered = { ...context, version: ports.version, folder: options.folder, facts, webhooks }
   return { opened, policy, provider, offered }
+}
+
+function pubsubFactory(
+  options: PeerOptions,
+  { network, clock, logger }: ConsensusContext,
+  subscribers: Subscribers,
+  releases: MemberReleases,
+): PeerPorts['pubsubOf'] {
+  return (others, { findsPeersByMetrics }) => {
+    const recipients = () => others().filter((peer) => network.connections.isConnected(peer))
+    const pubsub =
+      options.pubsub ??
+      // If peers find each other by their metrics, there is nobody to send the first ones to.
+      (findsPeersByMetrics ? gossipOf(options.libp2p) : undefined) ??
+      new DirectPubSub({ subscribers, client: network.client, recipients, clock, logger })
+    return withoutOldSenders(pubsub, releases)
+  }
 }
 
 const hasNewData = async (options: PeerOptions, folder: DataFolder | undefined): Promise<boolean> =>

@@ -3,6 +3,7 @@ import type { Clock, DataFolder, Logger } from '@cluster/interface'
 import { LevelSizeStore } from '../capacity/level-size-store.ts'
 import { pendingCollectionFile } from '../capacity/pending-collection.ts'
 import { NODE_KINDS } from '../common/rpc/member-nodes.ts'
+import { RELEASES_FILE } from '../common/rpc/member-releases.ts'
 import { recordsFile } from '../common/rpc/records-file.ts'
 import { RELEASES } from '../common/rpc/release.ts'
 import { adminStateFile } from '../membership/peers/admin-state-file.ts'
@@ -47,7 +48,7 @@ export function storesIn(folder: DataFolder | undefined, { clock, logger }: { cl
     trustedTime: trustedTimeFile(folder.path),
     adminStates: adminStateFile(folder.path),
     peerNames: peerNamesFile(folder.path),
-    peerReleases: recordsFile(join(folder.path, 'peer-releases.json'), RELEASES),
+    peerReleases: recordsFile(join(folder.path, RELEASES_FILE), RELEASES),
     peerNodes: {
       members: recordsFile(join(folder.path, 'peer-nodes.json'), NODE_KINDS),
       own: recordsFile(join(folder.path, 'own-node.json'), OWN_KINDS),

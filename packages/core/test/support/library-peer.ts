@@ -4,12 +4,14 @@ import { join } from 'node:path'
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { PinType, pinOf } from '@cluster/interface'
+import { systemClock, systemRandom } from '@cluster/runtime'
 import { freePort, MemoryLogger } from '@cluster/testkit'
 import type { Libp2p } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { onTestFinished } from 'vitest'
 import { createPeer, type PeerOptions, type RaftPeer } from '../../src/index.ts'
+import { libp2pNetwork } from '../../src/node/libp2p-network.ts'
 import { cidOf } from './cids.ts'
 import { FakeIpfs } from './fake-ipfs.ts'
 
@@ -80,6 +82,17 @@ export class LibraryPeer {
     this.#starting = createPeer({ ipfs, logger, signal, libp2p: this.#libp2p, ...this.options, ...options })
     this.#peer = await this.#starting
     return this.#peer
+  }
+
+  /** Starts the peer so that it tells the others the features of release 1.2.0. */
+  async startAsOld(options: Partial<PeerOptions> = {}): Promise<RaftPeer> {
+    await this.#libp2p.start()
+    const platform = { clock: systemClock, random: systemRandom, logger: this.logger }
+    const real = await libp2pNetwork({ libp2p: this.#libp2p, peerstore: join(this.folder, 'peerstore'), ...platform })
+    const features = { 'Consensus.Features': async () => ['accounts', 'accounts-v2', 'site-takedowns'] }
+    const serve: typeof real.serve = (service) =>
+      real.serve({ ...service, handlers: { ...service.handlers, ...features } })
+    return this.start({ network: { ...real, serve }, ...options })
   }
 
   async stop(): Promise<void> {

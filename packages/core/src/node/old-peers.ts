@@ -1,0 +1,89 @@
+/** A peer has nothing to do with one that runs a release before the last (docs/internals/architecture.md#mixed-releases). */
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { type AbortOptions, ClusterError, type DataFolder, type PeerId } from '@cluster/interface'
+import { lacksMethod } from '@cluster/rpc'
+import { withMethods } from '@cluster/runtime'
+import { type MemberReleases, RELEASES_FILE } from '../common/rpc/member-releases.ts'
+import type { PubSub } from '../membership/monitor/pubsub.ts'
+import type { ClusterNetwork } from './network.ts'
+
+type Releases = Pick<MemberReleases, 'ask' | 'isOld' | 'refuseIfOld' | 'askWhetherOld'>
+
+/** Neither side of a join is a member of the other's cluster yet, so neither has been asked for its release. */
+const JOIN = 'Cluster.PeerAdd'
+
+/** Makes an old peer look like one that is down. Calls to it and from it fail with OLD_RELEASE. */
+export function withoutOldPeers(network: ClusterNetwork, releases: Releases): ClusterNetwork {
+  const { client, raftTransport } = network
+  /** Callers would take a peer that lacks a method for a Go peer, and believe it. */
+  const rethrow = async (peer: PeerId, err: unknown, options: AbortOptions | undefined): Promise<never> => {
+    if (lacksMethod(err)) await releases.askWhetherOld(peer, options)
+    throw err
+  }
+  return withMethods(network, {
+    client: withMethods(client, {
+      async call(peer, name, arg, options) {
+        if (name === JOIN) await releases.askWhetherOld(peer, options)
+        releases.refuseIfOld(peer)
+        return client.call(peer, name, arg, options).catch((err: unknown) => rethrow(peer, err, options))
+      },
+      async *stream(peer, name, args, options) {
+        releases.refuseIfOld(peer)
+        try {
+          yield* client.stream(peer, name, args, options)
+        } catch (err) {
+          await rethrow(peer, err, options)
+        }
+      },
+    }),
+    serve: (service) =>
+      network.serve({
+        ...service,
+        beforeCall(call) {
+          if (call.name === JOIN) return releases.askWhetherOld(call.from).then(() => service.beforeCall?.(call))
+          releases.refuseIfOld(call.from)
+          return service.beforeCall?.(call)
+        },
+      }),
+    // It can neither lead nor elect a leader. `replicationGuard` keeps the log from it.
+    raftTransport: withMethods(raftTransport, {
+      onRequest: (handle) =>
+        raftTransport.onRequest((request, payload) =>
+          releases.isOld(request.from) ? Promise.resolve(undefined) : handle(request, payload),
+        ),
+      onResponse: (listener) =>
+        raftTransport.onResponse((response) => {
+          if (!releases.isOld(response.from)) listener(response)
+        }),
+    }),
+  })
+}
+
+/** Without its metrics, an old peer gets no pins. */
+export const withoutOldSenders = (pubsub: PubSub, releases: Releases): PubSub => ({
+  publish: (topic, data) => pubsub.publish(topic, data),
+  subscribe: (topic, handle) =>
+    pubsub.subscribe(topic, (data, from) => {
+      if (!releases.isOld(from)) handle(data, from)
+    }),
+})
+
+/**
+ * Fails the first start on the data of an old release while an old member runs, before that data is converted. Later
+ * starts do not ask, so that an old peer that returns cannot stop an upgraded cluster. Throws OLD_RELEASE.
+ */
+export async function refuseOldCluster(
+  folder: DataFolder | undefined,
+  members: readonly PeerId[],
+  releases: Releases,
+  options: AbortOptions,
+): Promise<void> {
+  if (folder === undefined || existsSync(join(folder.path, RELEASES_FILE)) || !(await folder.hasContent?.())) return
+  // A member that does not answer is off, and is upgraded before it takes part again.
+  const answers = await Promise.allSettled(members.map((peer) => releases.ask(peer, options)))
+  options.signal?.throwIfAborted()
+  const peers = members.filter((_, i) => answers[i]?.status === 'fulfilled' && answers[i].value === 'old')
+  if (peers.length > 0) throw new ClusterError('OLD_RELEASE', { peers })
+}
