@@ -3,7 +3,7 @@ import { ClusterError } from '@cluster/interface'
 /** The cause is at the end of a message, which may come from another peer and be of any length. */
 const TAIL_CHARS = 1_000
 
-/** The operating systems' messages. The last one is from the embedded node of releases before 1.1.0. */
+/** The operating systems' messages, and that of the embedded node. */
 const NO_SPACE = /no space left|ENOSPC|quota exceeded|not enough space|the disk is full|repository is full/i
 const READ_ONLY = /read-only file system|EROFS/i
 /**

@@ -17,7 +17,7 @@ const HEADS_REQUEST = '{"crdt":"heads"}'
 /** The most peers that a peer keeps of the lists of others. */
 const LISTED_MAX = 4_096
 const peerList = z.array(z.string().max(128)).optional()
-/** A waiting peer also sends its `awaited` and `waiting` sets, unless it is of a release before 1.1.0. */
+/** A waiting peer also sends its `awaited` and `waiting` sets. */
 const reply = z.object({
   topic: z.string(),
   heads: z.base64(),

@@ -36,12 +36,9 @@ export interface AdminApi {
   rebalanceStop?(options?: ChangeOptions): Promise<void>
   /** What the cluster is copying in the background, and what waits. */
   moves?(options?: AbortOptions): Promise<Moves>
-  /**
-   * Starts no further background copies, not even repairs, until `movesResume`. Throws BAD_REQUEST if the pins are
-   * moved by a release before 1.1.0, which ignores the pause. The pause is stored nevertheless.
-   */
+  /** Starts no further background copies, not even repairs, until `movesResume`. */
   movesPause?(options?: ChangeOptions): Promise<void>
   movesResume?(options?: ChangeOptions): Promise<void>
-  /** Limits the background copying of the whole cluster, or with undefined removes the limit. Throws like `movesPause`. */
+  /** Limits the background copying of the whole cluster, or with undefined removes the limit. */
   movesLimit?(bytesPerSecond: number | undefined, options?: ChangeOptions): Promise<void>
 }

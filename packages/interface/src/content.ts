@@ -10,7 +10,7 @@ export interface ContentEntry {
   readonly isFolder: boolean
   /** Set if the name is not UTF-8: the name as `decodeFileName` returns it. */
   readonly exactName?: string | undefined
-  /** The cumulative size that the link to the entry declares (`Tsize`). Releases up to 1.2.0 list no optional member. */
+  /** The cumulative size that the link to the entry declares (`Tsize`). */
   readonly dagSize?: bigint | undefined
   /** The POSIX permissions, if they are stored. */
   readonly mode?: number | undefined

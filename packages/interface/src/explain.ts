@@ -17,7 +17,7 @@ export interface OperationExplanation {
   /**
    * The concurrency pool that the pin runs in or waits for, which depends on where its content is: `local` (in this
    * IPFS node), `member` (on another cluster peer) or `search` (must be found on the network). `check` means that the
-   * location is still being determined. Missing for unpins, and from peers running releases before 1.0.0 (format 3).
+   * location is still being determined. Missing for unpins.
    */
   slot?: 'local' | 'check' | 'member' | 'search' | undefined
   /** Number of operations ahead of this one in the queue. */

@@ -97,7 +97,7 @@ export interface ClusterOverview {
   readonly replicas?: ReplicaHealth
   /**
    * How many bytes of new content fit at the default replication factors of the reporting peer. Missing if a peer's
-   * free space is unknown, and in releases before 1.1.0.
+   * free space is unknown.
    */
   readonly usableBytes?: bigint
   readonly peers: readonly PeerOverview[]

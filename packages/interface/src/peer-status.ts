@@ -67,7 +67,7 @@ export interface PeerStatus {
   leaderContactMs: number | undefined
   /** The cluster ID; undefined if Go peers bootstrapped the cluster. */
   cluster: string | undefined
-  /** Missing if the peer is of a release before 1.0.0 (format 3), or its consensus provider has no quorum. */
+  /** Missing if the consensus provider has no quorum. */
   quorum?: QuorumStatus
   /**
    * The connected members that have dialed this peer, or that it reaches with a relay's help. It need not be able to dial

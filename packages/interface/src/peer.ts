@@ -108,7 +108,7 @@ export interface PeerShare {
   pins: number
   /** How many pins the peer will have after all moves. */
   planned: number
-  /** The size of the peer's pins, now and after all moves. Releases before 1.1.0 omit both. */
+  /** The size of the peer's pins, now and after all moves. */
   bytes?: number
   plannedBytes?: number
 }

@@ -12,7 +12,7 @@ export const PinKey = {
   record: 'pin-record',
   recordKind: 'pin-record-kind',
   recordKey: 'pin-record-key',
-  /** `CID` or `CID UNIX_MS`: the content is published without a site, until that time. Releases up to 1.2.0 serve only the first form. */
+  /** `CID` or `CID UNIX_MS`: the content is published without a site, until that time. */
   published: 'pin-published',
   /** `true`: the content may become public with its hidden entries. */
   publishHidden: 'pin-publish-hidden',
@@ -60,7 +60,7 @@ export const PinKey = {
   retention: 'pin-keep',
   /** `UNIX_MS CREATED_AT:UNIX_MS...`: when this version became the newest, and the earlier times that it did. */
   dates: 'pin-dates',
-  /** The named pin that a temporary upload of ctl 1.1.0 or 1.2.0 is for. If it expires within a week, the quota judges it like a version. */
+  /** The named pin that a stored temporary upload of ctl 1.1.0 or 1.2.0 is for. If it expires within a week, the quota judges it like a version. */
   uploadFor: 'publish-upload',
   /** The `keep` that this version will have. The default is that of the name. */
   uploadKeep: 'publish-keep',

@@ -62,11 +62,8 @@ export interface PinsetPoint {
   readonly digest: string
   /** In a reply: the current raft term if the peer knows a leader, otherwise 0. */
   readonly ledTerm?: number
-  /**
-   * The log entry at which the pinsets are compared. It is sent even if the digest is unknown. Releases before
-   * 1.0.0 (format 3) omit it.
-   */
+  /** The log entry at which the pinsets are compared. It is sent even if the digest is unknown. */
   readonly entry?: { readonly index: number; readonly term: number }
-  /** Omitted by releases before 1.1.0, and until the cluster has an ID. */
+  /** Omitted until the cluster has an ID. */
   readonly clusterId?: string
 }

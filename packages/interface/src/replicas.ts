@@ -53,12 +53,9 @@ export interface ReplicaHealth {
   readonly inProgress?: number
   /** Only from `replicaHealth`, whose own counts include the pins in progress. Missing up to release 1.2. */
   readonly faults?: Omit<ReplicaHealth, 'faults'>
-  /**
-   * Pins that have their minimum, but fewer replicas than their maximum and than there are peers. Missing from releases
-   * before 1.1.0.
-   */
+  /** Pins that have their minimum, but fewer replicas than their maximum and than there are peers. */
   readonly degraded?: number
-  /** Pins whose replicas could span more failure domains. Missing from releases before 1.1.0. */
+  /** Pins whose replicas could span more failure domains. */
   readonly misplaced?: number
 }
 

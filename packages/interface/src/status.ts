@@ -85,10 +85,7 @@ export interface GlobalPinInfo {
    * only for the under-replicated ones.
    */
   replicas?: ReplicaCount
-  /**
-   * Whether the pin is replicated. Part of a single pin's cluster-wide status, except from Go and releases before
-   * 1.2.0.
-   */
+  /** Whether the pin is replicated. Part of a single pin's cluster-wide status, except from Go. */
   replication?: Replication
   /** The content size in bytes, if known. */
   size?: number

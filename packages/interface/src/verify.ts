@@ -28,8 +28,7 @@ export interface PinsetCheck {
   more: number
   /**
    * The pins that showed no fault but had blocks that could not be checked. The value gives their count and a few
-   * examples with reasons. It is missing if there are no such pins, or if the checked peer runs a release before 1.0.0
-   * (format 3).
+   * examples with reasons. It is missing if there are no such pins.
    */
   notChecked?: { readonly count: number; readonly examples: readonly PinFault[] }
   /**
@@ -41,7 +40,7 @@ export interface PinsetCheck {
   error: string
   /**
    * The unhealthy pins among those that existed when the check started. Only the last result of a check of all pins on
-   * all peers has it, and none from a release before 1.2.0.
+   * all peers has it.
    */
   replicas?: { readonly underReplicated: number; readonly unavailable: number }
 }

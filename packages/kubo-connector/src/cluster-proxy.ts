@@ -10,7 +10,7 @@ import { isFromClusterProxy, type KuboRpc, STORED_HEADER } from './rpc.ts'
  * - `stored`: a peer of that cluster holds the pin.
  * - `pending`: one has queued it, or is pinning it. The proxy waits 10 seconds before it says so.
  * - `unpinned`: the pin is not in its pinset.
- * - `unknown`: the proxy is of Go or of 1.1.0, or the content is sharded there.
+ * - `unknown`: the proxy is Go's, or the content is sharded there.
  */
 type ProxiedPin = 'stored' | 'pending' | 'unpinned' | 'unknown'
 

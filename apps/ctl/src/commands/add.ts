@@ -56,7 +56,7 @@ one of two peers is off or full, the content stays pinned and the exit code is 6
 
 An upload above 1 MiB sends only the blocks that the cluster lacks. If it is
 interrupted, run the same command again to resume it: the peers keep its blocks
-for 24 hours, unless they run out of space. Go peers and earlier releases
+for 24 hours, unless they run out of space. Go peers
 always get all of the content.
 
 --replication, or --rmin and --rmax, set how many peers pin the content: -1 means

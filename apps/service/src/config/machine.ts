@@ -122,7 +122,7 @@ function listenError(listener: Listener, cause: Error): ClusterError {
     ? `use a port from ${FIRST_UNPRIVILEGED_PORT} up, or give the daemon CAP_NET_BIND_SERVICE`
     : undefined
   const error = new ClusterError('ADDRESS_UNAVAILABLE', { address, what: key, why: errorText(cause) }, { cause, fix })
-  // As in 1.1.0, a supervisor retries for an HTTP API, whose interface may come up later, and the others exit with 1.
+  // A supervisor retries for an HTTP API, whose interface may come up later, and the others exit with 1.
   if (isHttp(listener)) return error
   return new ClusterError('CONFIG_INVALID', { file: CONFIG_FILE, problems: [error.message] }, { cause, fix: error.fix })
 }

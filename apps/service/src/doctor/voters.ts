@@ -29,7 +29,7 @@ export function voterFindings(
   if (settings.never_vote && isVoter)
     add(
       'this peer votes although never_vote is set',
-      'run enough peers without never_vote to form a quorum, and upgrade the leader if it runs Go or an earlier release',
+      'run enough peers without never_vote to form a quorum, and upgrade the leader if it runs Go',
     )
   return found
 }

@@ -346,8 +346,7 @@ async function configOf(
   const file = structuredClone(initFile(ipfs, consensus)) as unknown as JsonObject
   addAbsentObjects(file, serviceSchema)
   setAt(file, ['cluster', 'secret'], seeded?.secret ?? randomBytes(32).toString('hex'))
-  // Only a new cluster gets these defaults. A joining peer follows its cluster, and a release before 1.2.0 offers no
-  // value.
+  // Only a new cluster gets these defaults. A joining peer follows its cluster.
   if (ipfs === 'embedded' && offer === undefined) {
     setAt(file, ['cluster', 'auto_gc'], true)
     setAt(file, NETWORK_PATH, 'fetching')

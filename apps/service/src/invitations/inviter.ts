@@ -51,7 +51,7 @@ export interface InvitingPeer {
 
 const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
 
-/** The refusal of a joining peer whose ID is in use. Its `reason` is one that releases before 1.2.0 can decode. */
+/** The refusal of a joining peer whose ID is in use. */
 const identityInUse = (peer: PeerId) =>
   new ClusterError('TOKEN_REFUSED', {
     reason: 'used',

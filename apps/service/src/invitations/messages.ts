@@ -5,7 +5,7 @@ export const joinRequest = z.object({
   token: z.string(),
   /** Without it, the token is only checked, and the reply has no secrets. */
   redeems: z.boolean(),
-  /** Whether the joining peer copies users and webhooks. Releases before 1.2.0 copy neither. */
+  /** Whether the joining peer copies users and webhooks. */
   copiesUsers: z.boolean().optional(),
 })
 
@@ -24,9 +24,7 @@ const offer = z.object({
   isPrivate: z.boolean().optional(),
   /** The APIs of the inviting peer that anyone can use. Only set if redeeming the token yields the users. */
   openApis: z.array(z.string()).optional(),
-  /**
-   * The inviting peer's kind of IPFS node. Releases before 1.1.0 send none, and a later one may send an unknown kind.
-   */
+  /** The inviting peer's kind of IPFS node. A later release may send an unknown kind. */
   ipfs: z.enum(['kubo', 'embedded']).optional().catch(undefined),
 })
 export type Offer = z.infer<typeof offer>

@@ -25,7 +25,7 @@ function listensOnlyOnUnixSockets(api: JsonObject): boolean {
   return addresses.length > 0 && addresses.every((address) => String(address).startsWith('/unix/'))
 }
 
-/** The APIs that have no users and listen on TCP. Releases 1.2.0 to 1.3.0 close the others when they join. */
+/** The APIs that have no users and listen on TCP. Release 1.3.0 closes the others when it joins. */
 function openApisOf(file: JsonObject): string[] {
   if (valueAt(file, REQUIRE_CREDENTIALS) === true) return []
   return ['restapi', 'pinsvcapi', 'ipfsproxy'].filter((name) => {
@@ -103,10 +103,10 @@ export function copySettings(
   return offer.secret !== undefined && offer.openApis === undefined ? [notCopied(offer)] : []
 }
 
-/** The warning for an offer without users and webhooks, which releases before 1.2.0 never send. */
+/** The warning for an offer without users and webhooks. */
 const notCopied = (offer: OfferedSettings): ConfigWarning => ({
   text:
-    'the inviting peer sent no users or webhooks, because it runs an earlier release or has too many' +
+    'the inviting peer sent no users or webhooks, because it has too many' +
     (mustRequireCredentials(offer)
       ? '. This peer requires credentials, so its APIs are locked until it has users'
       : ''),

@@ -83,7 +83,7 @@ export class LogStatuses {
   }
 
   /**
-   * Requests a peer's log status. Go peers and peers of the first release do not support the call, so their status is
+   * Requests a peer's log status. Go peers do not support the call, so their status is
    * inferred from their peerset and last log index. If the index is unknown, the peer is assumed to be a member with a
    * log. Throws PEER_UNREACHABLE, STARTING.
    */

@@ -13,7 +13,7 @@ const RPC_TIMEOUT_MS = 30_000
  * until it has caught up (docs/internals/raft.md). A leader running this release enforces that by demoting the peer to
  * a non-voter.
  *
- * A legacy leader (a Go peer) would count the vote immediately. Legacy leaders are recognized by their raft messages,
+ * A legacy leader, which is a Go peer, would count the vote immediately. Legacy leaders are recognized by their raft messages,
  * which carry no cluster id (`group`). Under a legacy leader, this peer first has itself removed from the peerset and
  * then joins as a new peer.
  */

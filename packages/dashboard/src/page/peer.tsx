@@ -21,7 +21,7 @@ import { texts } from './texts.ts'
 const t = texts.peerPage
 
 const Log = ({ peer }: { peer: string }) => {
-  // The request fails for unreachable peers and for peers running a release before 1.0.0. No log is shown for them.
+  // The request fails for unreachable peers and for Go peers. No log is shown for them.
   const { value } = usePolled((signal) => server.peerLog(peer, { signal }).catch(() => []), 5_000, peer)
   if (value === undefined || value.length === 0) return <Empty>{value === undefined ? texts.loading : t.noLog}</Empty>
   return (

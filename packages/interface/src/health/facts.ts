@@ -17,7 +17,7 @@ export interface PeerHealthFacts extends PeerOverview {
   readonly disabledWebhooks?: readonly string[] | undefined
   /** A digest of each setting that all peers should share, by key. */
   readonly settings?: Readonly<Record<string, string>> | undefined
-  /** About named pins that follow a path. Releases before 1.2.0 lack it, and only the leader has failures. */
+  /** About named pins that follow a path. Only the leader has failures. */
   readonly following?:
     | { readonly isInUse: boolean; readonly failures: readonly Readonly<Record<'name' | 'path' | 'error', string>>[] }
     | undefined

@@ -50,7 +50,7 @@ export interface AccountCalls {
   requests(query?: RequestQuery, options?: CallOptions): Promise<RequestPage>
   request(id: string, options?: CallOptions): Promise<PinRequest>
   removeRequest(id: string, options?: RemovalOptions): Promise<PinRequest>
-  /** What the name of a pin stands for, also in crdt mode. Needs a peer that is newer than 1.2.0. */
+  /** What the name of a pin stands for, also in crdt mode. */
   resolveName: RouteCalls['resolveName']
   /**
    * Makes `target`, a CID or an IPFS path, the current version of a named pin. An older version is released once `keep`

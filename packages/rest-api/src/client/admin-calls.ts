@@ -58,13 +58,10 @@ export interface AdminCalls {
   rebalanceStop(options?: CallOptions): Promise<void>
   /** What the cluster is copying in the background, and what waits. The first call may take two seconds, for the rate. */
   moves(options?: CallOptions): Promise<Moves>
-  /**
-   * Starts no further background copies, not even repairs, until `movesResume`. Rejects if the pins are moved by a
-   * release before 1.1.0, which ignores the pause.
-   */
+  /** Starts no further background copies, not even repairs, until `movesResume`. */
   movesPause(options?: CallOptions): Promise<void>
   movesResume(options?: CallOptions): Promise<void>
-  /** Limits the background copying of the whole cluster, or with undefined removes the limit. Rejects like `movesPause`. */
+  /** Limits the background copying of the whole cluster, or with undefined removes the limit. */
   movesLimit(bytesPerSecond: number | undefined, options?: CallOptions): Promise<void>
   /** Checks whether a peer can safely be stopped now, and whether its disk can safely be wiped. */
   peerCheck(peer: PeerId, options?: CallOptions): Promise<PeerCheck>

@@ -10,7 +10,7 @@ export async function peerNames(exchange: Exchange, { signal }: CallOptions = {}
   } catch (cause) {
     // Go peers lack the route.
     if (!(cause instanceof RestError) || ![404, 405].includes(cause.status)) throw cause
-    const why = 'the contacted peer cannot look up peers by name: it is a Go peer or an older release. Use the full ID'
+    const why = 'the contacted peer cannot look up peers by name: it is a Go peer. Use the full ID'
     throw new RestError(501, why, undefined, { cause })
   }
 }

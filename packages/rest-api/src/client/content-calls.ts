@@ -16,12 +16,9 @@ export interface CatOptions extends CallOptions {
 export interface DownloadOptions extends CallOptions {
   /** `car` is the DAG with the blocks along the path, `tar` its files, and `raw` its root block. */
   readonly format: 'car' | 'tar' | 'raw'
-  /** Limits a `tar` to these relative paths and what is below them. Releases up to 1.2.0 respond with 404. */
+  /** Limits a `tar` to these relative paths and what is below them. */
   readonly paths?: readonly string[] | undefined
-  /**
-   * A `tar` marks the entries with a block that no peer returns, and goes on (docs/reference/apis.md#damaged-content).
-   * Releases up to 1.2.0 ignore this, and break the connection at such a block.
-   */
+  /** A `tar` marks the entries with a block that no peer returns, and goes on (docs/reference/apis.md#damaged-content). */
   readonly skipsUnreadable?: boolean | undefined
   /** Receives the approximate number of bytes before the first chunk. */
   readonly onSize?: ((bytes: number) => void) | undefined

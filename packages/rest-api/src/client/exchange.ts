@@ -16,7 +16,7 @@ export interface CallOptions {
 }
 
 export interface RemovalOptions extends CallOptions {
-  /** A random text. Removals with the same one are one operation in the history. Releases up to 1.1.0 ignore it. */
+  /** A random text. Removals with the same one are one operation in the history. */
   readonly group?: string | undefined
 }
 

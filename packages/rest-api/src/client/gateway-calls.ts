@@ -10,7 +10,7 @@ export interface GatewayCalls {
 
   /** The sites and hosts of the account. An administrator without the `account` option gets those of all accounts. */
   sites(options?: CallOptions): Promise<readonly Site[]>
-  /** Like `sites`, for the content that is published by its CID. Releases up to 1.2.0 respond with 404. */
+  /** Like `sites`, for the content that is published by its CID. */
   shares(options?: { readonly cid?: CidText | undefined } & CallOptions): Promise<readonly Share[]>
   /** Publishes a named pin, which need not exist yet. The site serves its newest version that is replicated. */
   setSite(site: WantedSite, options?: { readonly isDryRun?: boolean | undefined } & CallOptions): Promise<Site>

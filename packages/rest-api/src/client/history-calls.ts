@@ -26,7 +26,7 @@ export interface HistoryCalls {
   history(options?: HistoryFilter & CallOptions): AsyncIterable<HistoryEntry>
   /**
    * Lists the latest operations that unpinned or overwrote pins, newest first. `limit` defaults to 100. `search` is a CID,
-   * or a part of a name in any case. Releases up to 1.1.0 ignore it, and also `name` and `checksContent`.
+   * or a part of a name in any case.
    */
   operations(
     options?: { readonly limit?: number; readonly search?: string | undefined } & CallOptions,

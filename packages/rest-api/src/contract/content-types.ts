@@ -8,5 +8,5 @@ export const CONTENT_TYPES = {
 
 /** The media type of the body of `POST /add/blocks`. */
 export const UPLOAD_TYPE = 'application/vnd.ipfs-cluster.upload'
-/** Names some of the first blocks of such an upload. It is no frame, since 1.1.0 refuses frames that it does not know. */
+/** Names some of the first blocks of such an upload. */
 export const UPLOAD_SAMPLE = { header: 'x-upload-sample', blocksMax: 16 } as const

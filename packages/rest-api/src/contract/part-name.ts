@@ -35,5 +35,5 @@ export function parsePartName(name: string, options: Pick<AddOptions, 'preserveM
   }
 }
 
-/** Appended to the format of an upload with `keep`, for the same reason: releases up to 1.2.0 would make a plain pin. */
+/** Appended to the format of an upload with `keep`, for the same reason: a Go peer would make a plain pin. */
 export const VERSION_SUFFIX = '-version'

@@ -30,7 +30,7 @@ const bytes = z.codec(z.string(), z.number(), {
   encode: (count) => (count % 1e15 === 0 ? `${count / 1e15}PB` : count % 1e9 === 0 ? `${count / 1e9}GB` : `${count}B`),
 })
 
-/** A `storage_max` of more than any disk holds. Releases before 1.2.0 would reject a word such as `unlimited`. */
+/** A `storage_max` of more than any disk holds. */
 export const WHOLE_DISK = 1e15
 export const embeddedInit = { storage_max: bytes.encode(WHOLE_DISK) }
 

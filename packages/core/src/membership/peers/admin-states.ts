@@ -10,8 +10,6 @@ import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
  * - `rebalance`: pins move to underloaded members. Its `peer` is `WHOLE_CLUSTER`, as in the next two kinds.
  * - `pause`: no background copies start.
  * - `limit`: background copies start at a limited rate.
- *
- * Releases before 1.1.0 ignore the kinds that they do not know when these arrive in a ping.
  */
 const KINDS = ['drain', 'maintenance', 'leave', 'evict', 'rebalance', 'pause', 'limit'] as const
 export type AdminStateKind = (typeof KINDS)[number]

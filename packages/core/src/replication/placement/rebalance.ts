@@ -116,8 +116,7 @@ async function transfersOf(
 function isUnderWay(observed: ObservedPin, planner: Planner, domains: FailureDomains): boolean {
   const { pin, replicas } = observed
   // If an allocated peer is down, its state is unknown. Assume that the pin is still moving to that peer only if the
-  // source is still allocated. A coordinator of a release before 1.1.0 deallocates it at once, and it retains the
-  // replica.
+  // source is still allocated. It also counts if it has been deallocated, and retains the replica.
   const hasSource = hasSurplus(pin) || [...replicas.values()].includes('retained')
   const isOpen = (peer: PeerId) => {
     const state = replicas.get(peer) ?? 'unknown'

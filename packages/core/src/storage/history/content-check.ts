@@ -8,7 +8,7 @@ import type { UndoDeps } from './deps.ts'
 export type Content = Pick<Pin, 'cid' | 'maxDepth'>
 type Question = Content & { readonly isDryRun?: boolean | undefined }
 type Finding = Pick<RestoredPin, 'content' | 'contentNote'>
-/** `silent`: the call has failed. `unsupported`: the peer lacks the method, as Go and releases before 1.2.0 may. */
+/** `silent`: the call has failed. `unsupported`: the peer lacks the method, as Go does. */
 type NoAnswer = 'silent' | 'unsupported'
 /** What each peer has of one pin. */
 type Answers = Map<PeerId, Holding | NoAnswer>

@@ -16,8 +16,7 @@ export const accountTexts = {
       'The first account ends anonymous access for good: the REST API, the Pinning Service API and the IPFS proxy of every peer will require a password or a token. Give your scripts credentials first.',
     needsLogin:
       'You are not logged in, so you would be locked out. First add a user to api.restapi.basic_auth_credentials in service.json, and log in.',
-    unsupported: (why: string) =>
-      `${why} Accounts need raft, and peers that all support them: no Go peers and no older releases.`,
+    unsupported: (why: string) => `${why} Accounts need raft, and a cluster without Go peers.`,
     remove: 'Remove account',
     removeTitle: (name: string) => `Remove ${name}?`,
     removeText: 'All tokens of this account are revoked for good.',

@@ -194,10 +194,6 @@ const REMOVE_REQUESTS = option.boolean('force', 'isForced', "also remove the acc
 const TOKENS_ACCOUNT = option.string('account', 'account', 'only tokens of this account')
 const NAMED_CID = option.string('cid', 'cid', 'the CID of the new version')
 const NAMED_PATH = option.string('path', 'path', 'an IPFS path to resolve, in place of `cid`')
-/**
- * The path that a named pin follows. It replaces `path`, so that releases before 1.2.0 refuse the request instead of
- * setting the name only once.
- */
 const FOLLOW = option.string(
   'follow',
   'follow',

@@ -181,8 +181,6 @@ export const HISTORY_ROUTES = {
     stream(restoredPin),
     { query: [DRY_RUN, REMOVE, PURGE, MAX_REMOVALS, RESTORED_MIN, RESTORED_MAX], body: 'lines' },
   ),
-  // Merging is a route, and not a parameter of `restore`, because releases before 1.2.0 would ignore it and overwrite
-  // pins.
   merge: route(
     'POST /restore/merge',
     'admin',

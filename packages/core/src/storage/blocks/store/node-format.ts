@@ -1,4 +1,4 @@
-/** The stored form of a lease: dag-cbor nodes that link to its blocks. Release 1.1.0 reads and writes both formats. */
+/** The stored form of a lease: dag-cbor nodes that link to its blocks. */
 
 import { randomBytes } from 'node:crypto'
 import { hasherNamed } from '@cluster/importer'
