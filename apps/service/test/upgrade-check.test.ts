@@ -1,5 +1,6 @@
 import { fakeReadyStatus } from '@cluster/testkit'
 import { expect, it } from 'vitest'
+import { oldMembers } from '../src/upgrade/old-members.ts'
 import { restartFinding } from '../src/upgrade/run-check.ts'
 
 const noGraph = new Map<string, string[]>()
@@ -58,4 +59,14 @@ it.each([
     [...peers].map((from) => [from, [...peers].filter((to) => to !== from && !broken.has(from + to))]),
   )
   expect(restartFinding('a', allUp(peers), fakeReadyStatus, links).level).toBe(level)
+})
+
+it('names the other members that run a release before the last, but no Go peer and none that is down', () => {
+  const listed = Object.entries({ self: '1.2.0', go: '1.1.6', last: '1.3.0', down: '' }).map(([id, version]) => ({
+    id,
+    version,
+  }))
+  expect(oldMembers('self', listed)).toBeUndefined()
+  const finding = oldMembers('self', [...listed, { id: 'a', version: '1.2.0' }, { id: 'b', version: '1.0.0' }])
+  expect(finding).toMatchObject({ level: 'FAIL', text: expect.stringMatching(/^a, b run a release before 1.3.0/) })
 })

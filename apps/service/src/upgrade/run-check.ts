@@ -15,6 +15,7 @@ import { clientOf, credentialsProblem } from '../status/own-client.ts'
 import { hasAccounts } from './accounts-marker.ts'
 import { changeFindings } from './changes.ts'
 import { currentFormat, LATEST_FORMAT, rejectNewerData } from './format-marker.ts'
+import { oldMembers } from './old-members.ts'
 
 /**
  * Checks whether this version can use the configuration and data, what it changes for this peer, and whether the peer
@@ -82,10 +83,13 @@ async function peersFinding(config: ServiceConfig, env: Environment): Promise<Fi
   try {
     const { client } = clientOf(config, { env })
     const peers = await Array.fromAsync(client.peers())
+    const { id: self } = await client.id()
+    const old = oldMembers(self, peers)
+    // With crdt, they may be followers, which the operator cannot upgrade.
+    if (old !== undefined) return isRaft ? old : { ...old, level: 'WARN' }
     if (!isRaft) return pass('peers', `${peersText(peers)}: the others accept pins while one restarts`)
-    // Unlike the links in the pings, the graph is also available from releases before 1.1.0.
     const { clusterLinks } = await clientOf(config, { env, timeoutMs: GRAPH_TIMEOUT_MS }).client.graph()
-    return restartFinding((await client.id()).id, peers, await client.ready(), clusterLinks)
+    return restartFinding(self, peers, await client.ready(), clusterLinks)
   } catch (err) {
     // A failure that waiting cannot cure would block every scripted upgrade.
     const cannotAsk = config.api.restapi === undefined
@@ -102,10 +106,7 @@ function peersText(peers: readonly ListedPeer[]): string {
   return `${up} of ${peers.length} are up, running version ${versions.join(' and ')}`
 }
 
-/**
- * Judges whether this peer can be restarted. Releases before 1.0.0 (format 3) report no `quorum`, and all their peers
- * vote.
- */
+/** Judges whether this peer can be restarted. */
 export function restartFinding(
   self: PeerId,
   peers: readonly ListedPeer[],
