@@ -38,6 +38,21 @@ test('content may resemble the boundary', async () => {
   expect(await read(`--b\r\n${part(content)}--b--`)).toEqual([{ headers: { x: 'y' }, body: content }])
 })
 
+test.each([1, 2, 3, 1 << 16])('a nested body may have a boundary that extends ours (chunks of %i)', async (size) => {
+  for (const inner of ['b-1', 'b1', 'b-x-']) {
+    const nested = `--${inner}\r\n${part('one')}--${inner}\r\n${part('two')}--${inner}--`
+    const parts = await read(`--b\r\n${part(nested)}--b--`, 'b', () => size)
+    expect(parts.map(({ body }) => body)).toEqual([nested])
+  }
+})
+
+test('as in Go, an empty part needs no line break of its own', async () => {
+  expect(await read('--b\r\nX: 1\r\n\r\n--b\r\nX: 2\r\n\r\n--b--', 'b', () => 1)).toEqual([
+    { headers: { x: '1' }, body: '' },
+    { headers: { x: '2' }, body: '' },
+  ])
+})
+
 test.each([
   '',
   'no boundary at all',
@@ -45,6 +60,8 @@ test.each([
   '--b\r\nX: y',
   '--b\r\nX: y\r\n\r\nabc',
   '--b\r\nX: y\r\n\r\nabc\r\n--b',
+  '--b\r\nX: y\r\n\r\nabc\r\n--b-',
+  '--b\r\nX: y\r\n\r\nabc\r\n--b\r\n',
 ])('rejects a truncated body: %j', async (text) => {
   await expect(read(text)).rejects.toThrow('multipart: NextPart: EOF')
 })

@@ -1,3 +1,5 @@
+/** No library is used, because those that we tried lose content (docs/internals/decisions/0005-apis-as-fastify-plugins.md#multipart). */
+
 import { ClusterError, decodeFileName } from '@cluster/interface'
 
 /** Maximum total size of the headers of a part, in bytes. */
@@ -66,6 +68,8 @@ class PartBody {
   readonly #reader: ByteReader
   /** The bytes that end a part: CRLF, followed by `#marker` (two dashes and the boundary). */
   readonly #delimiter: Buffer
+  /** The longest bytes that may be either a delimiter or content. */
+  readonly #undecided: Buffer
   readonly #marker: Buffer
   #started = false
   #ended = false
@@ -74,6 +78,7 @@ class PartBody {
     this.#reader = reader
     this.#marker = marker
     this.#delimiter = Buffer.concat([Buffer.from('\r\n'), marker])
+    this.#undecided = Buffer.concat([this.#delimiter, Buffer.of(DASH)])
   }
 
   async *read(): AsyncIterable<Uint8Array> {
@@ -88,7 +93,7 @@ class PartBody {
     const reader = this.#reader
     if (!this.#started) {
       this.#started = true
-      while (reader.bytes.length <= this.#marker.length && (await reader.more()));
+      while (reader.bytes.length < this.#marker.length + 2 && (await reader.more()));
       // In an empty part, the delimiter follows directly after the headers, without another line break.
       if (isDelimiter(reader.bytes, 0, this.#marker)) return this.#end(0, 0)
     }
@@ -120,10 +125,10 @@ class PartBody {
    * Those bytes are held back until the next chunk arrives.
    */
   #partialDelimiterLength(bytes: Buffer): number {
-    let at = bytes.indexOf(RETURN, Math.max(0, bytes.length - this.#delimiter.length))
+    let at = bytes.indexOf(RETURN, Math.max(0, bytes.length - this.#undecided.length))
     for (; at >= 0; at = bytes.indexOf(RETURN, at + 1)) {
       const tail = bytes.subarray(at)
-      if (this.#delimiter.subarray(0, tail.length).equals(tail)) return tail.length
+      if (this.#undecided.subarray(0, tail.length).equals(tail)) return tail.length
     }
     return 0
   }
@@ -131,10 +136,15 @@ class PartBody {
 
 /** A boundary must be followed by whitespace, or by the two dashes that mark the final boundary. */
 const isDelimiter = (bytes: Buffer, at: number, delimiter: Buffer): boolean => {
-  const next = bytes[at + delimiter.length]
+  const end = at + delimiter.length
+  const next = bytes[end]
   return (
-    bytes.subarray(at, at + delimiter.length).equals(delimiter) &&
-    (next === RETURN || next === NEWLINE || next === 0x20 || next === 0x09 || next === DASH)
+    bytes.subarray(at, end).equals(delimiter) &&
+    (next === RETURN ||
+      next === NEWLINE ||
+      next === 0x20 ||
+      next === 0x09 ||
+      (next === DASH && bytes[end + 1] === DASH))
   )
 }
 
