@@ -126,11 +126,12 @@ function byHash(login: HashedLogin, { hashes }: Passwords, refusal: Refusal): Id
 }
 
 function byJwt(token: string, passwords: Passwords, nowMs: number): Identity {
-  const user = issuerOf(token) ?? ''
-  const hash = passwords.of(user) ?? ''
-  if (isPasswordHash(hash)) return byHash({ user, hash, token }, passwords, BAD_TOKEN)
-  const verified = verifyToken(token, passwords.of, nowMs / 1000)
-  return verified === undefined ? BAD_TOKEN : { ok: true, ...verified }
+  const user = issuerOf(token)
+  if (user === undefined) return BAD_TOKEN
+  const password = passwords.of(user) ?? ''
+  if (isPasswordHash(password)) return byHash({ user, hash: password, token }, passwords, BAD_TOKEN)
+  const verified = verifyToken(token, password, nowMs)
+  return verified === undefined ? BAD_TOKEN : { ok: true, user, ...verified }
 }
 
 function byHeader(authorization: string, passwords: Passwords, clock: Clock): Identity {

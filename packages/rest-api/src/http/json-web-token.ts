@@ -1,74 +1,49 @@
-import { createHmac, timingSafeEqual } from 'node:crypto'
+import { createHmac } from 'node:crypto'
+import { lru } from '@cluster/runtime/lru'
+import { type Algorithm, createDecoder, createVerifier } from 'fast-jwt'
 
 /** The accepted algorithms. New tokens use HS256 (docs/internals/go/rest.md#authentication). */
-const HASH_BY_ALGORITHM: ReadonlyMap<unknown, string> = new Map([
-  ['HS256', 'sha256'],
-  ['HS384', 'sha384'],
-  ['HS512', 'sha512'],
-])
+const ALGORITHMS: Algorithm[] = ['HS256', 'HS384', 'HS512']
+
+const decode = createDecoder()
+/** By password. To create one for each request would make it a fifth more expensive. */
+const verifiers = lru<(token: string) => Readonly<Record<string, unknown>>>(1_000)
 
 const encodePart = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url')
 
-const decodePart = (text: string): Readonly<Record<string, unknown>> | undefined => {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(text, 'base64url').toString())
-    return typeof value === 'object' && value !== null ? { ...value } : undefined
-  } catch {
-    return undefined
-  }
-}
-
-/** Issues a token for the user. It is deterministic and never expires. */
+/**
+ * Issues a token that never expires. Its bytes must never change, because password hashes derive from them. The
+ * library's signer is slower, and keeps every password that it is given.
+ */
 export const issueToken = (user: string, password: string): string => {
   const signed = `${encodePart({ alg: 'HS256', typ: 'JWT' })}.${encodePart({ iss: user })}`
   return `${signed}.${createHmac('sha256', password).update(signed).digest('base64url')}`
 }
 
 /** The user that a token names. The token is not verified. */
-export const issuerOf = (token: string): string | undefined => {
-  const user = decodePart(token.split('.')[1] ?? '')?.iss
-  return typeof user === 'string' ? user : undefined
-}
-
-/** Checks the time claims: `exp` must be in the future, `nbf` and `iat` in the past. Non-numeric values are invalid. */
-const isCurrent = (claims: Readonly<Record<string, unknown>>, nowSeconds: number): boolean => {
-  const holds = (name: string, check: (value: number) => boolean) => {
-    const value = claims[name]
-    return value === undefined || (typeof value === 'number' && check(value))
+export function issuerOf(token: string): string | undefined {
+  try {
+    const { iss } = decode(token)
+    return typeof iss === 'string' ? iss : undefined
+  } catch {
+    // A malformed token names nobody.
+    return undefined
   }
-  return (
-    holds('exp', (exp) => nowSeconds < exp) &&
-    holds('nbf', (nbf) => nowSeconds >= nbf) &&
-    holds('iat', (iat) => nowSeconds >= iat)
-  )
 }
 
-interface VerifiedToken {
-  readonly user: string
-  /** False if the token is permanent. */
-  readonly expires: boolean
-}
-
-/**
- * Returns the claims of a token, or undefined if the token is invalid. The signing key is the user's password, which must
- * not be empty.
- */
-export const verifyToken = (
-  token: string,
-  passwordOf: (user: string) => string | undefined,
-  nowSeconds: number,
-): VerifiedToken | undefined => {
-  const [header = '', payload = '', signature = '', ...rest] = token.split('.')
-  if (rest.length > 0) return undefined
-  const hash = HASH_BY_ALGORITHM.get(decodePart(header)?.alg)
-  const claims = decodePart(payload)
-  const user = claims?.iss
-  if (hash === undefined || claims === undefined || typeof user !== 'string') return undefined
-  const password = passwordOf(user)
-  if (!password) return undefined
-  const expected = createHmac(hash, password).update(`${header}.${payload}`).digest()
-  const given = Buffer.from(signature, 'base64url')
-  if (given.length !== expected.length || !timingSafeEqual(given, expected)) return undefined
-  if (!isCurrent(claims, nowSeconds)) return undefined
-  return { user, expires: claims.exp !== undefined }
+/** Returns undefined unless the token is current and signed with the password. No token is valid for an empty one. */
+export function verifyToken(token: string, password: string, nowMs: number): { readonly expires: boolean } | undefined {
+  try {
+    const verify =
+      verifiers.get(password) ??
+      createVerifier({ key: password, algorithms: ALGORITHMS, ignoreExpiration: true, ignoreNotBefore: true })
+    verifiers.set(password, verify)
+    // The library takes no clock, and unlike Go it accepts a token that was issued in the future.
+    const { exp = Infinity, nbf = 0, iat = 0 } = verify(token)
+    if (typeof exp !== 'number' || typeof nbf !== 'number' || typeof iat !== 'number') return undefined
+    return Math.max(nbf, iat) * 1_000 <= nowMs && nowMs < exp * 1_000 ? { expires: exp !== Infinity } : undefined
+  } catch {
+    // As in Go, the client is not told why its token is invalid.
+    return undefined
+  }
 }
