@@ -17,6 +17,7 @@ await bundleProgram({
     '../../packages/cli/src/oclif-plugins.ts',
     '../../packages/rest-api/src/client/upload-body.ts',
   ],
+  separatePackages: ['socks'],
 })
 await warmUp('bin/ipfs-cluster-ctl', oneCommand)
 

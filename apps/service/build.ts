@@ -16,8 +16,9 @@ await bundleProgram({
     '@fastify/fast-json-stringify-compiler',
     'light-my-request',
     'pino',
-    // These serve optional features: metrics and the header of a denylist.
+    // These serve optional features: metrics, SOCKS proxies and the header of a denylist.
     'prom-client',
+    'socks',
     'yaml',
   ],
 })

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pinOf } from '@cluster/interface'
@@ -27,10 +28,10 @@ const start = (args: readonly string[]) => spawn(process.execPath, [bin, ...args
 const run = (...args: string[]) => written(start(args))
 
 describe('the bundled program', () => {
-  it('does not include libp2p, zod or the importer, which would double the startup time', () => {
+  it('does not include libp2p, zod, SOCKS or the importer, which would double the startup time', () => {
     const { sources }: { sources: string[] } = JSON.parse(readFileSync(join(root, 'dist/program.cjs.map'), 'utf8'))
     expect(sources.length).toBeGreaterThan(100)
-    expect(sources.filter((source) => /node_modules\/(@?libp2p|@chainsafe|zod)\b/.test(source))).toEqual([])
+    expect(sources.filter((source) => /node_modules\/(@?libp2p|@chainsafe|zod|socks)\b/.test(source))).toEqual([])
     expect(sources.filter((source) => source.includes('packages/importer/'))).toEqual([])
   })
 
@@ -48,6 +49,15 @@ describe('the bundled program', () => {
     expect(await run('-l', host, 'add', 'file')).toEqual({ code: 0, stdout: '', stderr: '' })
     expect(await run('-l', host, 'health', 'graph', '-f', 'g.dot')).toEqual({ code: 0, stdout: '', stderr: '' })
     expect(readFileSync(join(root, 'g.dot'), 'utf8')).toContain('C0 -> I0')
+  })
+
+  it('loads its SOCKS client from a separate file', async () => {
+    await using proxy = createServer((socket) => socket.once('data', () => socket.end(Buffer.of(5, 0xff))))
+    await once(proxy.listen(0, '127.0.0.1'), 'listening')
+    const HTTPS_PROXY = `socks5://127.0.0.1:${(proxy.address() as AddressInfo).port}`
+    const args = [bin, '-l', 'https://server.test', 'version']
+    const { stdout, stderr } = await written(spawn(process.execPath, args, { cwd: root, env: { ...env, HTTPS_PROXY } }))
+    expect(stdout + stderr).toContain('in HTTPS_PROXY: Received invalid Socks5 initial handshake')
   })
 
   it('fails if its last output does not fit on the disk', async () => {

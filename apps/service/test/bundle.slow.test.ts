@@ -12,6 +12,7 @@ it.each([
   ['light-my-request', 'inject'],
   ['pino', 'pino'],
   ['prom-client', 'Registry'],
+  ['socks', 'SocksClient'],
   ['yaml', 'parseDocument'],
 ])('the bundle loads %s from a separate file', (name, exported) => {
   expect(source.includes(`require("./${name}.cjs")`)).toBe(true)

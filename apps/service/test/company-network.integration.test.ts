@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { text } from 'node:stream/consumers'
-import { promisify } from 'node:util'
+import { inspect, promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { get, HttpClient } from '@cluster/runtime/http'
 import { freePort, silentLogger, TestAuthority, TestProxy } from '@cluster/testkit'
@@ -191,11 +191,21 @@ describe('a proxy that never responds', () => {
   })
 })
 
-it('gives a SOCKS proxy an IPv6 address, and reports its refusal', async () => {
+it('gives a SOCKS proxy an IPv6 address, and reports its refusal without the password', async () => {
   const messages: Buffer[] = []
-  setProxy(`socks5://me:pw@127.0.0.1:${await socksProxy(messages, 2)}`)
-  await expect(read('http://[2001:db8::1]')).rejects.toThrow('in HTTP_PROXY: not allowed')
+  setProxy(`socks5://me:secret@127.0.0.1:${await socksProxy(messages, 2)}`)
+  const err = await read('http://[2001:db8::1]').catch((err) => err)
+  expect(err.message).toMatch(/in HTTP_PROXY: .*NotAllowed/)
+  expect(inspect(err, { depth: null, showHidden: true })).not.toContain('secret')
   expect(messages[2]?.toString('hex')).toBe('0501000420010db80000000000000000000000010050')
+})
+
+it.each([
+  ['password', 'x'.repeat(256), 'server.test'],
+  ['host', 'pw', `${'a.'.repeat(128)}test`],
+])('fails only the request if its %s is too long for SOCKS', async (_, password, host) => {
+  setProxy(`socks5://me:${password}@127.0.0.1:${await socksProxy([])}`)
+  await expect(read(`http://${host}`)).rejects.toThrow('255 bytes')
 })
 
 it('lets no path change the host that a proxy is asked for', async () => {
