@@ -10,6 +10,8 @@ RUN --mount=type=bind,source=dist,target=/dist \
     sh /unpack.sh /dist "$platform" /usr/local "$VERSION" && \
     groupadd --gid 1000 ipfs && useradd --uid 1000 --gid ipfs --home-dir /data/ipfs-cluster ipfs && \
     install -d -o 1000 -g 1000 /data/ipfs-cluster
+# Without this directory, Node prints a complaint before its first TLS connection.
+RUN mkdir -p /etc/ssl/certs
 COPY --chmod=755 tools/container/entrypoint.sh /usr/local/bin/entrypoint.sh
 
 # No setting belongs here: a CLUSTER_* variable would override a mounted service.json.

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { text } from 'node:stream/consumers'
+import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 import { inspect, promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { get, HttpClient } from '@cluster/runtime/http'
@@ -18,6 +19,7 @@ import { OtlpTracing } from '../src/tracing/otlp-tracing.ts'
 
 const authority = new TestAuthority()
 const tls = authority.issue('server.test', '127.0.0.1')
+const defaultAuthorities = getCACertificates('default')
 let proxy: TestProxy
 let folder: string
 let caFile: string
@@ -30,10 +32,13 @@ beforeEach(async () => {
   caFile = join(folder, 'company.crt')
   writeFileSync(caFile, authority.certificate)
   setProxy(`me:p%40ss%20word@${proxy.address}`)
-  vi.stubEnv('SSL_CERT_FILE', caFile).stubEnv('NO_PROXY', '').stubEnv('no_proxy', '')
+  // Node reads the system's authorities only once, so only child processes get theirs from a variable.
+  setDefaultCACertificates([authority.certificate])
+  vi.stubEnv('NO_PROXY', '').stubEnv('no_proxy', '')
 })
 afterEach(() => {
   vi.unstubAllEnvs()
+  setDefaultCACertificates(defaultAuthorities)
   proxy[Symbol.dispose]()
   rmSync(folder, { recursive: true })
 })
@@ -144,6 +149,7 @@ describe.each(['http', 'https'])('behind a proxy, with %s', (scheme) => {
   })
 
   it("configures the clients of a plugin's command", async () => {
+    vi.stubEnv('SSL_CERT_FILE', caFile)
     const origin = await serve(scheme)
     const script = `
       import { configureOtherClients } from '@cluster/runtime/http'
@@ -219,7 +225,7 @@ it('lets no path change the host that a proxy is asked for', async () => {
 
 describe('certificate authorities', () => {
   it('are not trusted unless they are configured', async () => {
-    vi.stubEnv('SSL_CERT_FILE', '')
+    setDefaultCACertificates(defaultAuthorities)
     const origin = await serve('https')
     await expect(read(origin)).rejects.toThrow(/in HTTPS_PROXY: unable to verify/)
     await expect(read(onLoopback(origin))).rejects.toThrow(/^unable to verify/)
@@ -229,22 +235,20 @@ describe('certificate authorities', () => {
     await expect(read((await serve('https')).replace('server', 'other'))).rejects.toThrow('altnames')
   })
 
-  it('are read from every file in every directory of SSL_CERT_DIR, whatever else is there', async () => {
+  it.each([
+    ['SSL_CERT_FILE', () => caFile],
+    ['SSL_CERT_DIR', () => folder],
+    ['NODE_EXTRA_CA_CERTS', () => caFile],
+  ])('are read from %s, whatever other files are there', async (name, pathOf) => {
     writeFileSync(join(folder, 'broken.pem'), '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n')
-    vi.stubEnv('SSL_CERT_FILE', join(folder, 'missing')).stubEnv('SSL_CERT_DIR', `${folder}/missing:${folder}`)
-    expect(await read(await serve('https'))).toBe('hello')
-  })
-
-  it('of NODE_EXTRA_CA_CERTS are trusted beside those of the system', async () => {
-    const other = join(folder, 'other.crt')
-    writeFileSync(other, new TestAuthority().certificate)
-    vi.stubEnv('SSL_CERT_FILE', other).stubEnv('NODE_EXTRA_CA_CERTS', caFile)
+    vi.stubEnv(name, pathOf())
     const script = `import { get } from '@cluster/runtime/http'; using r = await get(process.argv[1]); console.log(r.status)`
     expect(await runScript(script, await serve('https'))).toBe('200\n')
   })
 
   it("and client certificates for traces come from OpenTelemetry's variables", async () => {
-    vi.stubEnv('SSL_CERT_FILE', '').stubEnv('OTEL_EXPORTER_OTLP_CERTIFICATE', caFile)
+    setDefaultCACertificates(defaultAuthorities)
+    vi.stubEnv('OTEL_EXPORTER_OTLP_CERTIFICATE', caFile)
     for (const [name, pem] of Object.entries({ CERTIFICATE: tls.cert, KEY: tls.key })) {
       writeFileSync(join(folder, name), pem)
       vi.stubEnv(`OTEL_EXPORTER_OTLP_TRACES_CLIENT_${name}`, join(folder, name))

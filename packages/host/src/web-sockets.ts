@@ -38,7 +38,8 @@ export async function lazyWebSockets(listen: readonly MultiaddrText[], logger: L
         // Node reports a failed WebSocket with an event, which has no stack and often no message.
         return inner.dial(address, { ...options, upgrader: closingSockets(options.upgrader) }).catch((err: unknown) => {
           if (err instanceof Error) throw err
-          const why = 'check the address, the reverse proxy and its certificate. For a private CA, set SSL_CERT_FILE'
+          const why =
+            'check the address, the reverse proxy and its certificate. For a private CA, set NODE_EXTRA_CA_CERTS'
           throw Object.assign(new Error(`the WebSocket handshake failed: ${why}`), { name: 'WebSocketError' })
         })
       },

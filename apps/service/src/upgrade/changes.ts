@@ -5,6 +5,7 @@ import { type Finding, failed } from '../doctor/finding.ts'
 import { absentNetwork, absentScrubInterval, absentServe } from './absent-settings.ts'
 import { anonymousClients, otherWebsites } from './anonymous-access.ts'
 import { backupQuotas } from './backup-quotas.ts'
+import { certificateVariables } from './certificate-variables.ts'
 import { emptyVariables } from './empty-variables.ts'
 import { exposedBackups } from './exposed-backups.ts'
 import { foreignUploads } from './foreign-uploads.ts'
@@ -30,6 +31,7 @@ const CHANGES: readonly Change[] = [
   { release: '2.0.0', check: otherWebsites },
   { release: '2.0.0', check: exposedBackups },
   { release: '2.0.0', check: backupQuotas },
+  { release: '2.0.0', check: certificateVariables },
 ]
 
 /** Warns of the changes that affect a peer, since the release that last used its data. */
