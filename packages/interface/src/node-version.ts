@@ -1,6 +1,5 @@
-/** Older Node releases lack JavaScript features that all packages use, and some calls would hang without an error. */
-const NODE_MIN = 24
-
+/** Older Node releases lack features that the packages use, and some calls would hang without an error. */
 const version: string | undefined = globalThis.process?.versions?.node
-if (version !== undefined && Number.parseInt(version, 10) < NODE_MIN)
-  throw new Error(`IPFS Cluster requires Node ${NODE_MIN} or newer (found ${version})`)
+const [major = 0, minor = 0] = version?.split('.').map(Number) ?? []
+if (version !== undefined && (major < 24 || (major === 24 && minor < 14)))
+  throw new Error(`IPFS Cluster requires Node 24.14 or newer (found ${version})`)

@@ -3,9 +3,14 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 beforeEach(() => void vi.resetModules())
 afterEach(() => void vi.unstubAllGlobals())
 
-it('fails on import if Node is too old', async () => {
-  vi.stubGlobal('process', { versions: { node: '20.20.2' } })
-  await expect(import('../src/node-version.ts')).rejects.toThrow('requires Node 24 or newer (found 20.20.2)')
+it.each(['20.20.2', '24.13.9'])('fails on import in Node %s', async (node) => {
+  vi.stubGlobal('process', { versions: { node } })
+  await expect(import('../src/node-version.ts')).rejects.toThrow(`requires Node 24.14 or newer (found ${node})`)
+})
+
+it.each(['24.14.0', '26.0.0'])('loads in Node %s', async (node) => {
+  vi.stubGlobal('process', { versions: { node } })
+  await expect(import('../src/node-version.ts')).resolves.toBeDefined()
 })
 
 it('loads in a browser', async () => {

@@ -34,7 +34,6 @@ export function configureOtherClients(): void {
     ),
   )
   Object.assign(env, variables)
-  // Node has this function since 24.14.
-  if ('setGlobalProxyFromEnv' in http && typeof http.setGlobalProxyFromEnv === 'function')
-    http.setGlobalProxyFromEnv(variables)
+  // @ts-expect-error: @types/node 24.10 does not declare it.
+  http.setGlobalProxyFromEnv(variables)
 }
