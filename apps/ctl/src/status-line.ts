@@ -1,14 +1,5 @@
+import measure from 'fast-string-truncated-width'
 import { escapeForTerminal } from './format/escape.ts'
-
-/** Cuts a text to `columns`. Every character that may be wide, as in Chinese or an emoji, counts twice. */
-function truncate(text: string, columns: number): string {
-  let used = 0
-  const fits = (char: string) => {
-    used += char < '\u1100' ? 1 : 2
-    return used <= columns
-  }
-  return [...text].filter(fits).join('')
-}
 
 /** A line on a terminal that is updated in place. If the output is not a terminal, `show` writes nothing. */
 export class StatusLine {
@@ -30,7 +21,8 @@ export class StatusLine {
 
   show(text: string): void {
     if (!this.isVisible) return
-    this.#terminal.write(`\r${truncate(escapeForTerminal(text), this.width)}\x1b[K`)
+    const line = escapeForTerminal(text)
+    this.#terminal.write(`\r${line.slice(0, measure(line, { limit: this.width }).index)}\x1b[K`)
     this.#isShown = true
   }
 
