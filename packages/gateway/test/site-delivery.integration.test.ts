@@ -145,6 +145,8 @@ describe('a file that is stored compressed', () => {
 it.each([
   ['a.html', '<p>', 'text/html; charset=utf-8'],
   ['a.html', '<!-- <meta charset=gbk> --><meta name=a content="charset=gbk">', 'text/html; charset=utf-8'],
+  ['a.html', `${' '.repeat(2_000)}<meta charset=gbk>`, 'text/html'],
+  ['a.html', '<meta charset=utf-16>', 'text/html; charset=utf-8'],
   ['a.html', '<META CHARSET="shift_jis">', 'text/html'],
   ['a.html', '<meta content="text/html; charset=latin1" http-equiv=Content-Type>', 'text/html'],
   ['a.html', '<?xml version="1.0" encoding="gbk"?>', 'text/html'],
