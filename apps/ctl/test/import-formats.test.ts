@@ -141,7 +141,6 @@ it.each<[string, string, readonly Partial<Pin>[]]>([
   ['a name that starts with #', `#1 Heron,${A}\n# note\n`, [{ cid: A, name: '#1 Heron' }]],
   ['a name that starts with [', `[draft] map,${A}\n`, [{ cid: A, name: '[draft] map' }]],
   ['a name with other delimiters', `${A},a;b|c\n`, [{ cid: A, name: 'a;b|c' }]],
-  ['a progress bar', ` 1 B / 5 B [=>--]  20.00% 0s\r 5 B / 5 B [====] 100.00%added ${A} a\n`, [{ cid: A, name: 'a' }]],
   ['a path gateway below an ipfs domain', `https://gateway.ipfs.io/ipfs/${A}\n`, [{ cid: A }]],
   ['a short CID', `bafkqaaa\n${A}\n`, [{ cid: 'bafkqaaa' }, { cid: A }]],
   ['aligned columns', `cid  name  mode\n${A}  a b  direct\n`, [{ cid: A, name: 'a b', mode: 'direct' }]],
@@ -171,14 +170,8 @@ it.each<[string, string, readonly Partial<Pin>[]]>([
   ['a Markdown table', `| cid | name |\n|:--|---|\n| ${A} | a |\n`, [{ cid: A, name: 'a' }]],
   ['a factor with a decimal point', `cid,replication_factor_max\n${A},2.0\n`, [{ replicationFactorMax: 2 }]],
   ['bullets', `- ${A}\n* ${B} b\n`, [{ name: '' }, { name: 'b' }]],
-  ['colours', `\x1b[32madded ${A} a\x1b[0m\n`, [{ cid: A, name: 'a' }]],
   ['no-break spaces', `${A}\u00a0direct\u00a0a\n`, [{ mode: 'direct', name: 'a' }]],
   ['a first row without a CID', `Name,Hash\nfoo,\nbar,${A}\n`, [{ cid: A, name: 'bar' }]],
-  [
-    'JSON after a comment',
-    `\ufeff// café\n${json({ cid: A, name: 'a', max_depth: 0 })}\n`,
-    [{ name: 'a', maxDepth: 0 }],
-  ],
   [
     'the JSON of web3.storage',
     json([
@@ -235,6 +228,15 @@ it.each([
   const { pins, failures } = await read(text)
   expect([...new Set(pins.map(({ cid }) => cid))]).toEqual([B])
   expect(failures).toMatchObject([{ why: expect.stringContaining(why) }])
+})
+
+it.each([
+  ['colours', `\x1b[32m${A}\x1b[0m\n${B}\n`, 'the colours or the progress bar'],
+  ['a progress bar', ` 5 B / 5 B [====] 100.00%\x1b[2K\radded ${A} a\n`, 'the colours or the progress bar'],
+  ['a comment before JSON', `// café\n${json({ cid: A })}\n`, 'text before the JSON: remove "// café"'],
+  ['a title before indented JSON', `[pins]\r\n{\r\n "cid": "${A}"\r\n}\r\n`, 'text before the JSON'],
+])('refuses %s', async (_, text, why) => {
+  await expect(read(text)).rejects.toThrow(why)
 })
 
 it('refuses a list to which PowerShell has appended UTF-16', async () => {

@@ -67,26 +67,24 @@ export async function* pinsIn(
     buffered.push(value)
     size += value.length
   }
-  const sample = withoutPreamble(Buffer.concat(buffered), layout)
+  const sample = Buffer.concat(buffered)
   const start = sample.toString().trimStart()
+  const isJson = JSON_START.test(start)
+  if (!isJson) refusePreamble(start)
   const all = async function* () {
     yield sample
     yield* chunks
   }
-  const read = JSON_START.test(start) ? jsonPins : listedCids
+  const read = isJson ? jsonPins : listedCids
   for await (const next of read(all(), start, layout)) yield withoutMark(next)
 }
 
-/** Blanks the lines before JSON, such as a comment or a warning saved by `2>&1`. They would make it pass for a list. */
-function withoutPreamble(sample: Buffer, layout: Layout): Buffer {
-  // In Latin-1, indexes are byte offsets.
-  const text = sample.toString('latin1')
-  const at = text.search(/^[[{](?:.*[[\]{},])?[ \t]*$/m)
-  if (at <= 0 || !JSON_START.test(text.slice(at))) return sample
-  const preamble = sample.toString('utf8', 0, at)
-  if (preamble.trim() === '' || /^\s*[[{]/.test(preamble) || mentionsCid(preamble)) return sample
-  layout.warn(`ignoring the text before the JSON: ${JSON.stringify(preamble.trim().slice(0, 100))}`)
-  return Buffer.concat([Buffer.from(preamble.replaceAll(/[^\n]/g, '')), sample.subarray(at)])
+/** Read as a list, JSON would lose the options of its pins. */
+function refusePreamble(start: string): void {
+  const lines = start.matchAll(/^[[{](?:.*[[\]{},])?[ \t]*$/gm)
+  const at = lines.find(({ index }) => JSON_START.test(start.slice(index)))?.index
+  if (at !== undefined && !mentionsCid(start.slice(0, at)))
+    throw new Error(`there is text before the JSON: remove ${JSON.stringify(start.slice(0, Math.min(at, 100)).trim())}`)
 }
 
 /** Transcodes UTF-16 input to UTF-8. */

@@ -13,8 +13,6 @@ const KUBO_PIN_LS = /^(?<cid>\S+) +(?<mode>recursive|direct|indirect(?= *$| thro
 const STRAY_PIN_LS = /^(?<cid>\S+) +(?<mode>recursive|(?:in)?direct$)(?: +(?<name>.*))?$/
 const KUBO_ADD = /^added (?<cid>\S+)(?: (?<name>.*))?$/
 const REMOTE_LS = /^(?<cid>[^\s,;]+)(?<mark>[\s,;])\s*(?:queued|pinning|pinned|failed)(?:\k<mark>\s*(?<name>.*))?$/
-/** The progress bar of `ipfs add`, which is saved along with its output by `2>&1`. */
-export const PROGRESS_BAR = /^(?:[\d.]+ \w*B \/ [\d.?]+(?: \w*B)?(?: \[[-=> ]*\])?[\s\d.%hms]*(?:\p{Cc}\[2K)?)+/u
 
 /** Removes the quotes that a spreadsheet puts around a cell. */
 export const unquoted = (text: string): string => /^"((?:[^"]|"")*)"$/.exec(text)?.[1]?.replaceAll('""', '"') ?? text

@@ -1,6 +1,5 @@
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
-import { stripVTControlCharacters } from 'node:util'
 import type { Pin } from '@cluster/interface'
 import { parse } from 'csv-parse'
 import { cidsIn, endsWithCid, mentionsCid } from './cid-search.ts'
@@ -13,7 +12,6 @@ import {
   isProgramOutput,
   type LineStyle,
   linePins,
-  PROGRESS_BAR,
   unquoted,
 } from './line-pins.ts'
 import { type Field, holdsCid, keyOf, passedOver, recordPins } from './record-pins.ts'
@@ -37,9 +35,8 @@ const LONG_WORD = /^[A-Za-z0-9]{40,}(?:\s|$)/
 const isCidCell = (cell: string): boolean => holdsCid(['', cell])
 const hasCidTitle = (row: readonly string[]): boolean => row.some((cell) => keyOf(cell) === 'cid')
 
-/** Undoes the colours of a terminal, and the no-break spaces that replace all spaces in text from a web page. */
-const plain = (line: string): string =>
-  stripVTControlCharacters(line.includes(' ') ? line : line.replaceAll('\u00a0', ' '))
+/** In text from a web page, all spaces may be no-break spaces, which would make the mode a part of the name. */
+const plain = (line: string): string => (line.includes(' ') ? line : line.replaceAll('\u00a0', ' '))
 
 /** Splits a line roughly, for detection only. */
 const cellsOf = (line: string, delimiter: string): readonly string[] =>
@@ -88,18 +85,20 @@ export function listedCids(
     data.length > 0 && data.every((line, i) => test(line) || (i > 0 && line === cut))
   const hasStatus = all(hasRemoteStatus)
   const delimiter = delimiterOf(lines, data)
-  const input = Readable.from(withoutNul(chunks), { objectMode: false })
+  const input = Readable.from(textOnly(chunks), { objectMode: false })
   if (delimiter !== undefined) return csvPins(input, delimiter, hasStatus, layout)
   return listPins(input, { hasStatus, hasMode: all(hasKuboMode) }, layout)
 }
 
-/** NUL bytes would hide the CIDs between them. */
-async function* withoutNul(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+/** NUL bytes and escape sequences would hide CIDs, or become part of names. */
+async function* textOnly(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
     if (chunk.includes(0))
       throw new Error(
         'the input has NUL bytes. It is compressed or not UTF-8, or UTF-16 was appended to it, as by >> in PowerShell: save all of it as UTF-8',
       )
+    if (chunk.includes(0x1b))
+      throw new Error('the input has the colours or the progress bar of a terminal: save it again without them or 2>&1')
     yield chunk
   }
 }
@@ -108,7 +107,7 @@ async function* listPins(input: Readable, style: LineStyle, layout: Layout): Asy
   let titles: readonly string[] | undefined
   let [number, hasStarted] = [0, false]
   for await (const raw of createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })) {
-    const [line, at] = [unquoted(plain(raw).trim()).trim().replace(PROGRESS_BAR, ''), `line ${++number}`]
+    const [line, at] = [unquoted(plain(raw).trim()).trim(), `line ${++number}`]
     if (line === '' || RULE.test(line)) continue
     if (line.startsWith('#')) {
       yield* commentPins(at, line, layout, /^#+\s/.test(line))
