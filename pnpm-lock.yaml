@@ -228,6 +228,9 @@ importers:
       '@opentelemetry/sdk-trace':
         specifier: 3.1.2
         version: 3.1.2(@opentelemetry/api@1.10.0)
+      jsonc-parser:
+        specifier: 3.3.1
+        version: 3.3.1
       prom-client:
         specifier: 15.1.3
         version: 15.1.3

@@ -80,6 +80,8 @@ export async function bundleProgram({
     // printing a warning.
     supported: { 'dynamic-import': false },
     conditions: ['@cluster/source'],
+    // Its main file is UMD, whose imports esbuild cannot follow.
+    alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },
     minifyWhitespace: true,
     minifySyntax: true,
     // Keep identifiers, because they appear in messages, logs and stack traces. esbuild's `keepNames` is no substitute:

@@ -1,5 +1,4 @@
 import { errorText } from './errors.ts'
-import { diagnoseJsonError } from './json-error.ts'
 import { notUtf8, Utf8Stream } from './text.ts'
 
 const [NEWLINE, RETURN, SPACE, QUOTE, COMMA, COLON] = [10, 13, 32, 34, 44, 58]
@@ -10,8 +9,6 @@ const BETWEEN: ReadonlySet<number> = new Set([COMMA, OPEN_ARRAY, CLOSE_ARRAY, 0x
 const OBJECT_MAX = 16 * 1024 * 1024
 /** A parsed value can take 30 times the memory of its text, so the number of values in an object is limited too. */
 const VALUES_MAX = 256 * 1024
-/** Diagnosing a syntax error parses the text many times. */
-const DIAGNOSED_MAX = 1_000
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
 /** An object, or why the text at its place is not one. */
@@ -142,8 +139,9 @@ export class ObjectReader {
     try {
       return { value: this.#objectOf(text) }
     } catch (err) {
-      const mistake = text.length > DIAGNOSED_MAX ? undefined : diagnoseJsonError(text, err).mistake
-      return { error: `invalid JSON: ${mistake ?? errorText(err).replaceAll(/\s+/g, ' ')}` }
+      // V8 counts lines from the start of the object, and may quote several.
+      const why = errorText(err).replace(/ \(line \d+ column \d+\)$/, '')
+      return { error: `invalid JSON: ${why.replaceAll(/\s+/g, ' ')}` }
     }
   }
 

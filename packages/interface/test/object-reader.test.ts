@@ -79,7 +79,7 @@ test.each([
   ['{"a":1', 'the object is not closed: '],
   ['{"a":1,', 'the object is not closed: '],
   ['{"a":"b', 'the object is not closed: '],
-  ['{"a":1,}', 'invalid JSON: a trailing comma'],
+  ['{"a":1,}', 'invalid JSON: Expected double-quoted property name in JSON at position 7$'],
   ['{"a":"caf\xe9"}', 'is not UTF-8'],
   ['\0\0\0\0', 'NUL bytes'],
 ])('the line %j is an error, and the rest is read', (line, why) => {

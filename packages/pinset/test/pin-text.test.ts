@@ -41,9 +41,9 @@ describe('pins as JSON lines', () => {
 
   const bad: [string, RegExp][] = [
     ['{"cid":', /line 2: the object is not closed/],
-    [`{"cid":"${cidOf(2)}",}`, /line 2: invalid JSON: a trailing comma/],
+    [`{"cid":"${cidOf(2)}",}`, /line 2: invalid JSON: Expected double-quoted property name/],
     ['// older ones', /line 2: the line is not a JSON object/],
-    [`{"cid":"${cidOf(2)}","max_depth":NaN}`, /line 2: invalid JSON: NaN, which JSON does not allow/],
+    [`{"cid":"${cidOf(2)}","max_depth":NaN}`, /line 2: invalid JSON: Unexpected token 'N', .*NaN/],
     ['1', /line 2: the line is not a JSON object/],
     ['{"name":"x"}', /line 2: missing cid/],
     ['{"cid":"zzz"}', /line 2: cid: "zzz"/],

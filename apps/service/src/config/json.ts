@@ -1,4 +1,5 @@
-import { decodeText, diagnoseJsonError, errorText, escapeAsGo } from '@cluster/interface'
+import { decodeText, errorText, escapeAsGo } from '@cluster/interface'
+import { type JSONVisitor, printParseErrorCode, visit } from 'jsonc-parser'
 import { isObject, type Json, type JsonObject } from './walk.ts'
 
 /** Invalid JSON. The message includes the line and column, both counted from 1. */
@@ -6,10 +7,16 @@ export class JsonError extends Error {
   override readonly name = 'JsonError'
 }
 
-const positionOf = (text: string, offset: number): string => {
-  const before = text.slice(0, offset)
-  const line = before.split('\n').length
-  return `line ${line}, column ${offset - before.lastIndexOf('\n')}`
+/** Locates the first mistake. `JSON.parse` often gives no position, and quotes the text, which may hold a secret. */
+function throwMistake(text: string): never {
+  const onError: JSONVisitor['onError'] = (code, offset, _length, line, column) => {
+    const isAfterComma = /^[}\]]/.test(text.slice(offset)) && text.slice(0, offset).trimEnd().endsWith(',')
+    const words = printParseErrorCode(code).replaceAll(/\B[A-Z]/g, ' $&')
+    const what = isAfterComma ? 'a trailing comma before the bracket' : words.toLowerCase()
+    throw new JsonError(`invalid JSON: ${what} (line ${line + 1}, column ${column + 1})`)
+  }
+  visit(text, { onError }, { disallowComments: true })
+  throw new JsonError('invalid JSON')
 }
 
 /** Parses a JSON object from a string or from the bytes of a file. Throws JsonError with the line and column. */
@@ -18,12 +25,8 @@ export function parseJsonObject(content: string | Uint8Array): JsonObject {
   let value: Json
   try {
     value = JSON.parse(text)
-  } catch (err) {
-    const { offset, mistake } = diagnoseJsonError(text, err)
-    // Strip the excerpt of the input that V8 quotes in its error message, because the excerpt may contain a secret.
-    const plain = errorText(err).replace(/,? (?:\.\.\.)?".*$/s, '')
-    const why = mistake ?? plain.replace(/ (?:in JSON )?at position .*$/s, '')
-    throw new JsonError(`invalid JSON: ${why} (${positionOf(text, offset)})`)
+  } catch {
+    throwMistake(text)
   }
   if (!isObject(value)) throw new JsonError('not a JSON object: it must start with {')
   return value
@@ -37,25 +40,21 @@ function textOf(bytes: Uint8Array): string {
   }
 }
 
-const TOKEN = /("(?:[^"\\]|\\.)*")\s*:|"(?:[^"\\]|\\.)*"|[{}]/g
-
 /**
  * Finds keys that appear more than once in the same JSON object. Returns each such key with the line on which it is
  * repeated. `JSON.parse` uses the last value. `content` must be valid JSON.
  */
 export function repeatedKeys(content: Uint8Array): readonly { key: string; line: number }[] {
-  const text = decodeText(content)
   const open: Set<string>[] = []
   const repeated: { key: string; line: number }[] = []
-  for (const { 0: token, 1: key, index } of text.matchAll(TOKEN)) {
-    if (token === '{') open.push(new Set())
-    else if (token === '}') open.pop()
-    else if (key !== undefined) {
-      const keys = open.at(-1)
-      if (keys?.has(key)) repeated.push({ key, line: text.slice(0, index).split('\n').length })
-      keys?.add(key)
-    }
-  }
+  visit(decodeText(content), {
+    onObjectBegin: () => void open.push(new Set()),
+    onObjectEnd: () => void open.pop(),
+    onObjectProperty(key, _offset, _length, line) {
+      if (open.at(-1)?.has(key)) repeated.push({ key: JSON.stringify(key), line: line + 1 })
+      open.at(-1)?.add(key)
+    },
+  })
   return repeated
 }
 
