@@ -1,4 +1,4 @@
-import { addressTypoHint, decodeLossy, errorText, type MultiaddrText, type PeerId } from '@cluster/interface'
+import { addressTypoHint, decodeLossy, errorText, type MultiaddrText, notUtf8, type PeerId } from '@cluster/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 
@@ -77,7 +77,8 @@ export function parsePeerstore(content: string | Uint8Array): { addresses: PeerA
       problems.push({ line: index + 1, text: line, why: errorText(err) })
     }
   }
-  return { addresses, problems }
+  if (addresses.length > 0 || !/\S\0+\w/.test(text)) return { addresses, problems }
+  return { addresses, problems: [{ line: 1, text: 'the whole file', why: notUtf8().message }] }
 }
 
 const isDns = (address: MultiaddrText): boolean => /^\/dns(4|6|addr)?\//.test(address)

@@ -54,6 +54,12 @@ describe('reading the peerstore file', () => {
     ])
   })
 
+  it('reports a file in UTF-32 once, with the cause', () => {
+    expect(parsePeerstore(Buffer.from('fffe00002f0000006900000070000000', 'hex')).problems).toEqual([
+      { line: 1, text: 'the whole file', why: expect.stringContaining('not UTF-8') },
+    ])
+  })
+
   it('accepts several addresses on a line, and a trailing comment', () => {
     const [a, b] = [`/ip4/10.0.0.1/tcp/9096/p2p/${P1}`, `/ip4/10.0.0.2/tcp/9096/p2p/${P2}`]
     for (const line of [`${a} ${b}`, `${a}, ${b} # both`, `${a}\t${b} // both`, `${a}\u2028${b}\n\0\0\x1a`])
