@@ -38,8 +38,6 @@ const importsOf = (file: string): string[] =>
 
 /** Files that may use `Reflect` to access properties by a computed name, because they only do so on our own objects. */
 const REFLECTING = [
-  // Acts as a proxy for a peer's API until the real API is available.
-  'apps/service/src/peer/late-api.ts',
   // Exposes our modules to plugins under a symbol that we define.
   'packages/cli/src/plugins.ts',
   // Overrides some methods of an object that implements one of our own interfaces.

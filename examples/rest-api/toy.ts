@@ -16,21 +16,24 @@ const stored = (cid: string): Pin => {
   return pin
 }
 
-const toy: Partial<ClusterApi> = {
+const add = (pin: Pin): Pin => {
+  const stamped = { ...pin, timestamp: BigInt(Date.now()) * 1_000_000n }
+  pinset.set(pin.cid, stamped)
+  changed({ type: 'pin', index: log.length + 1, pin: stamped })
+  return stamped
+}
+
+/** A request for any other operation gets status 501. */
+export const cluster = {
   version: () => '0.0.1-toy',
   // The API reports with every read how stale the pinset may be. This fake cluster has no replication, so the age of
   // its pinset is always 0.
   stateAge: () => ({ appliedIndex: log.length, ageMs: 0 }),
   readBarrier: async () => {},
-  pin: async (pin) => {
-    const stamped = { ...pin, timestamp: BigInt(Date.now()) * 1_000_000n }
-    pinset.set(pin.cid, stamped)
-    changed({ type: 'pin', index: log.length + 1, pin: stamped })
-    return stamped
-  },
+  pin: async (pin) => add(pin),
   pinPath: async (path: string, options: PinOptions) => {
     const [, , cid = ''] = path.split('/')
-    return cluster.pin(pinOf(cid, options))
+    return add(pinOf(cid, options))
   },
   pinGet: async (cid) => stored(cid),
   unpin: async (cid) => {
@@ -55,13 +58,4 @@ const toy: Partial<ClusterApi> = {
   pins: async function* (filter, { after = '' } = {}) {
     yield [...pinset.values()].filter((pin) => (pin.type & filter) !== 0 && pin.cid > after)
   },
-}
-
-/** Methods that the toy does not implement throw a ClusterError instead of a TypeError. */
-export const cluster = new Proxy(toy, {
-  get: (known, name) =>
-    Reflect.get(known, name) ??
-    (() => {
-      throw new ClusterError('INTERNAL', { why: `this toy does not implement ${String(name)}` })
-    }),
-}) as ClusterApi // the Proxy object supplies the missing methods
+} satisfies Partial<ClusterApi>

@@ -8,6 +8,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   NOT_LEADER: 'a request that only the leader can serve was sent to another peer',
   NO_LEADER: 'no leader was found in time, because a quorum of voters is not reachable',
   NO_CONSISTENT_READ: 'the leader does not support consistent reads',
+  NOT_IMPLEMENTED: 'the program that serves the API lacks the operation',
   CONSENSUS_UNSUPPORTED: 'the consensus provider lacks a capability that the request needs',
   PROPOSAL_DROPPED: 'the write was dropped and was definitely not applied',
   UNKNOWN_OUTCOME: 'the write may or may not have been applied',

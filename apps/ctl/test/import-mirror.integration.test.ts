@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import {
   type BulkLine,
+  type ClusterApi,
   ClusterError,
-  type HistoryApi,
   PinType,
   pinOf,
   type RestoredPin,
@@ -271,7 +271,7 @@ it('--mirror does not take a name in brackets for JSON', async () => {
 it('--mirror sends its plan as one operation, and prints how to undo it', async () => {
   const { api, mirror } = await startTarget([B, C])
   const got: { changes?: readonly BulkLine[]; options?: unknown } = {}
-  const history: HistoryApi = {
+  const history: Partial<ClusterApi> = {
     operations: async () => [],
     async *bulk(changes, options) {
       Object.assign(got, { changes: await Array.fromAsync(changes), options })

@@ -32,6 +32,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   NOT_LEADER: EXIT.refused,
   NO_LEADER: EXIT.noQuorum,
   NO_CONSISTENT_READ: EXIT.refused,
+  NOT_IMPLEMENTED: EXIT.refused,
   CONSENSUS_UNSUPPORTED: EXIT.refused,
   PROPOSAL_DROPPED: EXIT.refused,
   UNKNOWN_OUTCOME: EXIT.refused,

@@ -82,8 +82,8 @@ const FAULTS: Record<ConditionName, Fault> = {
   ClusterBlocksCorrupt: alert('corrupt_blocks'),
   ClusterScrubBehind: alert('scrub_behind'),
   ClusterScrubsOff(world) {
-    const { cluster, deps } = world.peer(1)
-    cluster.configure({ ...deps.settings, scrubIntervalMs: 0 })
+    const { deps } = world.peer(1)
+    deps.tasks.configure({ ...deps.settings, scrubIntervalMs: 0 })
   },
   ClusterBackupFailing: (world) =>
     facts({ backup: { intervalMs: 3_600_000, lastSuccessMs: world.clock.now(), error: 'ENOSPC' } })(world),

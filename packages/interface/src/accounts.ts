@@ -155,7 +155,7 @@ export interface RequestApi {
    * Like `set`, with the CID that an `/ipns/` path points to. Each later change of the path becomes a version too, until
    * the name is set, or its newest version is removed. Throws BAD_REQUEST for any account but the administrators'.
    */
-  follow?(
+  follow(
     path: string,
     wanted: Omit<WantedPin, 'cid'>,
     options?: { readonly keep?: number | undefined } & ChangeOptions,
@@ -165,12 +165,8 @@ export interface RequestApi {
   delegates(max: number): readonly (readonly MultiaddrText[])[]
 }
 
-/**
- * Accounts and their tokens (docs/operations/accounts.md). The methods do not check who is calling: that is the job of
- * the HTTP APIs. The first write throws ACCOUNTS_UNSUPPORTED unless every member supports accounts, and
- * RELEASE_UNKNOWN if that is not known of one that is down.
- */
-export interface AccountsApi {
+/** What the HTTP APIs need to decide who makes a request. */
+export interface Authenticator {
   /** Whether an account has ever been created. */
   readonly isEnabled: boolean
   /** Whether this peer must refuse anonymous requests. It does so before it gets the first account, and for good. */
@@ -187,55 +183,12 @@ export interface AccountsApi {
   authenticate(token: string): AccessToken
   /** Resolves when this peer has every write that was acknowledged before the call. */
   catchUp(options?: AbortOptions): Promise<void>
-  /** Counts one API request towards the account's rate. Throws RATE_LIMITED. */
-  throttle(account: string): void
-  /** Like `throttle`, but a request that is slightly over the rate waits for its turn. The APIs prefer this method. */
-  admit?(account: string, options?: AbortOptions): Promise<void>
-
-  /** All accounts, by name. */
-  list(options?: AbortOptions): Promise<readonly Account[]>
-  get(name: string, options?: AbortOptions): Promise<Account>
-  /** The first account needs `by.user`, because the operator would otherwise be locked out. Throws ACCOUNT_EXISTS. */
-  create(name: string, quota?: Quota, options?: ChangeOptions): Promise<Account>
-  setQuota(name: string, change: QuotaChange, options?: ChangeOptions): Promise<Account>
-  /**
-   * Revokes the account's tokens and removes it. Throws ACCOUNT_NOT_EMPTY if it has requests, unless `isForced` removes
-   * them too. `undo` of the returned operation restores the account and its requests, but not its tokens.
-   */
-  remove(name: string, options?: { readonly isForced?: boolean } & ChangeOptions): Promise<AccountRemoval>
-  /** A suspended account keeps its pins, but its tokens are refused and its sites are not served. Idempotent. */
-  setSuspended?(name: string, isSuspended: boolean, options?: ChangeOptions): Promise<Account>
-  /**
-   * Saves and verifies a backup, and then switches the cluster to the latest data format, which cannot be undone.
-   * Idempotent. Throws ACCOUNTS_UNSUPPORTED unless all members are up and support it.
-   */
-  finalizeUpgrade?(options?: AbortOptions): Promise<FinalizedUpgrade>
-
-  /** The tokens of one account or of all, including expired and revoked ones. */
-  tokens(account?: string, options?: AbortOptions): Promise<readonly AccessToken[]>
-  createToken(token: TokenOptions, options?: ChangeOptions): Promise<NewAccessToken>
-  /** Idempotent. Throws TOKEN_NOT_FOUND. */
-  revokeToken(id: string, options?: ChangeOptions): Promise<AccessToken>
+  /** Counts one API request towards the account's rate. One that is slightly over it waits for its turn. Throws RATE_LIMITED. */
+  admit(account: string, options?: AbortOptions): Promise<void>
   /** Token management with the rights of `holder`, which comes from `authenticate`, or else of an administrator. */
-  tokensFor?(holder: AccessToken | undefined): TokenApi
+  tokensFor(holder: AccessToken | undefined): TokenApi
   /** Notes that a request was made with a token, for its `lastUsedAt`. */
-  recordUse?(id: string): void
-
-  /** Searches the requests of all accounts. */
-  requests(query: RequestQuery, options?: AbortOptions): Promise<RequestPage>
-}
-
-export interface FinalizedUpgrade {
-  /** False if the cluster already had the latest format. */
-  readonly hasSwitched: boolean
-  /** The backup's path on the contacted peer. Empty without a switch, or if that peer has no disk. */
-  readonly backup: string
-}
-
-export interface AccountRemoval {
-  readonly operation: string
-  readonly requests: number
-  readonly tokens: number
+  recordUse(id: string): void
 }
 
 type Factors = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax'>

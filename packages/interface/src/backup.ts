@@ -1,6 +1,3 @@
-import type { ErrorCode } from './errors.ts'
-import type { CidText } from './pin.ts'
-
 /** The last line of a backup, `{"backup":{…}}`, with its metadata. The preceding lines are accounts, if any, and pins. */
 export interface BackupTrailer {
   readonly format: typeof BACKUP_FORMAT | typeof BACKUP_FORMAT_WITH_ACCOUNTS
@@ -72,42 +69,4 @@ export interface RestoreOptions extends BulkOptions {
   readonly replicationMin?: number | undefined
   /** Overrides the maximum replication factor of the restored pins. Pins with factor -1 keep that factor. */
   readonly replicationMax?: number | undefined
-}
-
-/** One step of a bulk change, such as a restore. */
-export interface RestoredPin {
-  readonly cid: CidText
-  readonly name: string
-  /** `keep`: nothing is done, because the pin is not in the backup, has expired or keeps its options, or there is nothing to unpin. */
-  readonly change: 'add' | 'change' | 'remove' | 'keep'
-  /**
-   * Details about the step. For `change`: the comma-separated names of the pin options that differ. For an expired pin:
-   * `expired`. For the unpin of a CID that is not pinned: `not pinned`. For `remove`: `no undo` if the leader cannot
-   * record the removal in the history, or `no grace period` if the pin's peers
-   * cannot retain the content. For the unpin of a CID that stays pinned for requests: `requested by accounts`. For
-   * `keep` in a merge: the options that differ, or `removed here`. Otherwise empty.
-   */
-  readonly what: string
-  /** Why the change failed. Empty on success. */
-  readonly error: string
-  /** The code of `error`, if it has one. */
-  readonly code?: ErrorCode
-  /**
-   * The operation ID to pass to `undo`. Missing until a pin has been unpinned or overwritten, and always missing if the
-   * leader is a Go peer.
-   */
-  readonly operation?: string
-  /** Set if the pin was restored although fewer peers are available than its minimum replication factor. */
-  readonly isUnderReplicated?: true
-  /** Set by an undo or a restore that has left a share, a site or a takedown as it is, although it differed before. */
-  readonly keepsLink?: true
-  /** Tells the user that the step has started a link, or has removed a site that would have served the content. */
-  readonly linkNote?: string
-  /**
-   * Set by an undo with `checksContent`, unless a peer has the content. `gone`: no peer has all of it. `unknown`: only a
-   * peer that cannot be asked may have it. `unchecked`: a peer that may have it does not support the check.
-   */
-  readonly content?: 'gone' | 'unknown' | 'unchecked'
-  /** Explains `content` to the user. */
-  readonly contentNote?: string
 }

@@ -7,10 +7,6 @@ export {
   addressTypoHint as slipInAddress,
 } from './address-text.ts'
 export type {
-  /** @deprecated Use `AdminApi`. */
-  AdminApi as UpkeepApi,
-} from './admin.ts'
-export type {
   /** @deprecated Use `BackupTrailer`. */
   BackupTrailer as BackupFacts,
 } from './backup.ts'
@@ -34,10 +30,6 @@ export {
   /** @deprecated Use `selfDialGater`. */
   selfDialGater as neverItself,
 } from './listening.ts'
-export type {
-  /** @deprecated Use `PeerAdminState`. */
-  PeerAdminState as PeerUpkeep,
-} from './peer.ts'
 export type {
   /** @deprecated Use `ReplicaSource`. */
   ReplicaSource as CopiesOf,

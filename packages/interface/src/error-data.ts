@@ -11,6 +11,7 @@ export const ERROR_DATA = {
   NOT_LEADER: z.object({ leader: z.string().optional() }),
   NO_LEADER: z.object({ waitedMs: z.number(), missing: z.array(z.string()) }),
   NO_CONSISTENT_READ: z.object({ leader: z.string() }),
+  NOT_IMPLEMENTED: z.object({ operation: z.string() }),
   CONSENSUS_UNSUPPORTED: z.object({ what: z.string(), capability: z.string() }),
   PROPOSAL_DROPPED: none,
   UNKNOWN_OUTCOME: none,

@@ -42,6 +42,10 @@ export const ERRORS: ErrorTable = {
     text: ({ leader }) => `the leader ${leader} does not support consistent reads`,
     fix: 'read without `consistent`, or make a TypeScript peer the leader: Go peers do not support consistent reads',
   },
+  NOT_IMPLEMENTED: {
+    text: ({ operation }) => `this program does not implement ${operation}`,
+    fix: 'send the request to a cluster peer, or add that method to the `cluster` that the program serves',
+  },
   CONSENSUS_UNSUPPORTED: {
     text: ({ what, capability }) => `cannot ${what}: the consensus provider has no ${capability}`,
     fix: 'do without this feature, or use raft, which supports it',

@@ -1,6 +1,6 @@
 import type { CidText } from './pin.ts'
 import type { ReadAhead } from './pull.ts'
-import type { AbortOptions, ChangeOptions } from './runtime.ts'
+import type { AbortOptions } from './runtime.ts'
 
 /**
  * Where a site is published: under a host name of its own, or under a subdomain of each domain of the gateway, such as
@@ -95,16 +95,6 @@ export type Site = SiteAddress & {
   readonly hasListings?: boolean | undefined
 }
 
-/** Content that one owner has published by its CID. */
-export interface Share {
-  readonly cid: CidText
-  readonly account: string
-  /** The name of its pin. It may be empty. */
-  readonly name: string
-  /** When the share or its pin expires, in Unix milliseconds. */
-  readonly expiresAt?: number | undefined
-}
-
 /** Without `host`, the site gets a subdomain: `label`, or else `name`, followed by the account unless that is `admin`. */
 export interface WantedSite {
   readonly name: string
@@ -132,19 +122,6 @@ export interface GatewayInfo {
   readonly checksContent?: boolean | undefined
 }
 
-/** Publishes named pins under host names. An account sees only its own sites. Writes may throw ACCOUNTS_UNSUPPORTED. */
-export interface SiteApi {
-  list(options?: AbortOptions): Promise<readonly Site[]>
-  /** What is published by its CID at the moment. Without `cid`, this reads all pins. */
-  shares?(options?: { readonly cid?: CidText | undefined } & AbortOptions): Promise<readonly Share[]>
-  /** Idempotent. Throws HOST_REFUSED. */
-  set(wanted: WantedSite, options?: { readonly isDryRun?: boolean } & ChangeOptions): Promise<Site>
-  /** Stops serving a site, and keeps its named pin. Throws SITE_NOT_FOUND. */
-  remove(address: SiteAddress, options?: ChangeOptions): Promise<Site>
-  /** Lets an account publish under a host. Only for administrators. */
-  grant(host: string, account: string, options?: ChangeOptions): Promise<Site>
-}
-
 /** A blocked path and everything below it, or an imported list. */
 export type Takedown = {
   readonly reason: string
@@ -159,16 +136,3 @@ export type Takedown = {
   | { readonly path: string; readonly list?: undefined }
   | { readonly list: string; readonly cid: CidText; readonly rules: number; readonly path?: undefined }
 )
-
-/** Blocks content on the gateways of all peers. Only for administrators. */
-export interface TakedownApi {
-  list(options?: AbortOptions): Promise<readonly Takedown[]>
-  /** If the file of a site cannot be read, this blocks its path and then throws CONTENT_UNAVAILABLE. */
-  block(path: string, options?: { readonly reason?: string } & ChangeOptions): Promise<Takedown>
-  /** Throws TAKEDOWN_NOT_FOUND. */
-  unblock(path: string, options?: ChangeOptions): Promise<Takedown>
-  /** Stores a list in the compact denylist format, in place of any list with this name. Throws BAD_REQUEST. */
-  importList(name: string, text: AsyncIterable<Uint8Array>, options?: ChangeOptions): Promise<Takedown>
-  /** Throws TAKEDOWN_NOT_FOUND. */
-  removeList(name: string, options?: ChangeOptions): Promise<Takedown>
-}

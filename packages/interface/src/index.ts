@@ -15,10 +15,7 @@ import './node-version.ts'
 export {
   type AccessToken,
   type Account,
-  type AccountRemoval,
-  type AccountsApi,
   ADMIN_ACCOUNT,
-  type FinalizedUpgrade,
   followedPath,
   inheritedFactors,
   NAME_MATCHES,
@@ -46,8 +43,53 @@ export {
 export { type AddContent, type AddEntry, type AddInput, addSourcesOf } from './add-input.ts'
 export { addOptionsOf, type PartialAddOptions } from './add-options.ts'
 export { addressTypoHint, isLoopback } from './address-text.ts'
-export type { AdminApi, DrainOptions } from './admin.ts'
 export { asAdopted, isAdopted } from './adopted-pin.ts'
+export type {
+  AccountHandlers,
+  AccountsApi,
+  AccountView,
+  ClusterApi,
+  Operations,
+  PeerAnswers,
+  PeerCallers,
+  PeerHandlers,
+  SiteApi,
+  TakedownApi,
+} from './api/cluster-api.ts'
+export type { AccountRemoval, FinalizedUpgrade } from './api/operations/accounts.ts'
+export type {
+  GcProgress,
+  MoveCount,
+  MoveProgress,
+  Moves,
+  PeerAdminState,
+  PeerCheck,
+  PeerDrain,
+  PeerRemoval,
+  PeerShare,
+  Rebalance,
+  RepoGc,
+  Verdict,
+} from './api/operations/admin.ts'
+export type { Share } from './api/operations/gateway.ts'
+export type { HistoryEntry, OperationInfo, OperationSummary, Purged, RestoredPin } from './api/operations/history.ts'
+export type { Bandwidth, ConnectGraph } from './api/operations/monitoring.ts'
+export type {
+  ConfigChange,
+  ConfigReload,
+  ConfigValue,
+  Invitation,
+  InvitationList,
+  NewInvitation,
+} from './api/operations/peers.ts'
+export type {
+  OperationExplanation,
+  PeerExplanation,
+  PinExplanation,
+  PinsetCheck,
+  TrackerExplanation,
+} from './api/operations/pins.ts'
+export type { BlockedPins, PinFault } from './api/replica-json.ts'
 export {
   BACKUP_FORMAT,
   BACKUP_FORMAT_WITH_ACCOUNTS,
@@ -55,7 +97,6 @@ export {
   type BulkOptions,
   backupTrailerOf,
   isAccountLine,
-  type RestoredPin,
   type RestoreOptions,
 } from './backup.ts'
 export {
@@ -66,7 +107,6 @@ export {
   isPathNamespace,
   PATH_NAMESPACES,
 } from './cid-text.ts'
-export type { ConfigChange, ConfigReload, ConfigValue } from './config-reload.ts'
 export type {
   BatchedWrite,
   ConditionalWrites,
@@ -99,20 +139,16 @@ export {
   isOneOf,
 } from './errors.ts'
 export { escapeControls } from './escape-controls.ts'
-export type { OperationExplanation, PeerExplanation, PinExplanation, TrackerExplanation } from './explain.ts'
 export { decodeFileName, encodeFileName } from './file-name.ts'
 export type {
   BlockReader,
   Denylist,
   GatewayInfo,
   GatewaySource,
-  Share,
   Site,
   SiteAddress,
-  SiteApi,
   SiteDetails,
   Takedown,
-  TakedownApi,
   WantedSite,
 } from './gateway.ts'
 export { type HostRoute, hostRouter } from './gateway-hosts.ts'
@@ -121,28 +157,18 @@ export { escapeAsGo, jsonFloat, jsonIdList, jsonList, jsonMap, jsonString, jsonS
 export type {
   BulkChange,
   BulkLine,
-  HistoryApi,
-  HistoryEntry,
   HistoryFilter,
-  OperationInfo,
-  OperationSummary,
-  Purged,
 } from './history.ts'
 export {
-  type Invitation,
-  type InvitationApi,
-  type InvitationList,
   type InviteOptions,
   isInvitationId,
   type LocalInvitations,
-  type NewInvitation,
 } from './invitation.ts'
 export { diagnoseJsonError } from './json-error.ts'
 export { jsonLines } from './json-lines.ts'
 export { isObject } from './json-object.ts'
 export { rejectUnknownPinOptions } from './known-options.ts'
 export { announceListenAddresses, isAmong, selfDialGater } from './listening.ts'
-export type { MoveCount, MoveProgress, Moves } from './moves.ts'
 export {
   currentPins,
   type NameHolder,
@@ -164,22 +190,13 @@ export {
 } from './overview.ts'
 export {
   type Alert,
-  type Bandwidth,
-  type ConnectGraph,
   type GcKey,
-  type GcProgress,
   type IpfsId,
   type Metric,
   PEER_ROLES,
-  type PeerAdminState,
-  type PeerDrain,
   type PeerInfo,
-  type PeerRemoval,
   type PeerRole,
-  type PeerShare,
   type PingValue,
-  type Rebalance,
-  type RepoGc,
   type RepoStat,
 } from './peer.ts'
 export { findPeer, hasPeerIdForm, type NamedPeer, namedPeerText, peerIdsIn, peerLabels } from './peer-names.ts'
@@ -241,7 +258,6 @@ export { type PinTexts, pinReader } from './pin-reader.ts'
 export { storedPinJson, submittedPinJson } from './pin-writer.ts'
 export type { Pinset, PinsetPoint, PinsetView, PinWrite, StateJournal, StateListener } from './pinset.ts'
 export type {
-  AccountView,
   AddedOutput,
   AddOptions,
   AddSource,
@@ -250,7 +266,6 @@ export type {
   Block,
   BlockPutOptions,
   BlockRef,
-  ClusterApi,
   ConnectOptions,
   Consensus,
   DagLink,
@@ -291,16 +306,12 @@ export { HIDDEN_VALUE, publicUrl } from './public-url.ts'
 export type { BlockRun, PullRequest, ReadAhead, ReadAheadClaim } from './pull.ts'
 export { replicationStatusOf, successorOf, withSuccessor } from './replacement.ts'
 export {
-  type BlockedPins,
   isUnderReplicated,
   PEER_STATES,
-  type PeerCheck,
   type PeerState,
-  type ReplicaApi,
   type ReplicaCount,
   type ReplicaHealth,
   type Replication,
-  type Verdict,
 } from './replicas.ts'
 export { type Replica, replicaOf, replicasIn, replicationOf } from './replication.ts'
 export {
@@ -352,6 +363,6 @@ export {
 export { decodeLossy, decodeText, notUtf8, Utf8Stream } from './text.ts'
 export { formatTime, isUnsetTime, millisOf, nanosOf, parseTime, parseTypedTime } from './time.ts'
 export { jsonReplacer, withToJson } from './to-json.ts'
-export type { PinFault, PinsetCheck, VerifyOptions } from './verify.ts'
+export type { VerifyOptions } from './verify.ts'
 export { dateOf, lastRunOf, type Term, termsOf, versionAt } from './versions.ts'
 export type { WithOptional } from './with-optional.ts'

@@ -1,35 +1,9 @@
-import type { AccessToken, AccountsApi, RequestApi, Scope } from './accounts.ts'
-import type { AdminApi } from './admin.ts'
-import type { ContentDag, ContentEntry, ContentFile, FolderOptions } from './content.ts'
-import type { PinExplanation } from './explain.ts'
-import type { GatewayInfo, GatewaySource, SiteApi, TakedownApi } from './gateway.ts'
-import type { HistoryApi } from './history.ts'
-import type { InvitationApi } from './invitation.ts'
-import type { NameTarget } from './name-resolution.ts'
-import type { OperatorApi } from './operator.ts'
-import type { ClusterOverview, MetricHistory } from './overview.ts'
-import type {
-  Alert,
-  Bandwidth,
-  ConnectGraph,
-  GcKey,
-  GcProgress,
-  IpfsId,
-  Metric,
-  PeerInfo,
-  PeerRemoval,
-  RepoGc,
-  RepoStat,
-} from './peer.ts'
-import type { NamedPeer } from './peer-names.ts'
-import type { PeerStatus, StateAge } from './peer-status.ts'
-import type { CidText, MultiaddrText, PeerId, Pin, PinOptions, SizedPin, UnixNanos } from './pin.ts'
+import type { Alert, GcKey, IpfsId, Metric, RepoStat } from './peer.ts'
+import type { CidText, MultiaddrText, PeerId, Pin, PinOptions, UnixNanos } from './pin.ts'
 import type { BlockRun, ReadAhead } from './pull.ts'
-import type { ReplicaApi } from './replicas.ts'
-import type { AbortOptions, ChangeOptions, Startable } from './runtime.ts'
+import type { AbortOptions, Startable } from './runtime.ts'
 import type { SearchReport } from './search.ts'
-import type { GlobalPinInfo, IpfsPinStatus, PinInfo, StatusFilter } from './status.ts'
-import type { PinsetCheck, VerifyOptions } from './verify.ts'
+import type { IpfsPinStatus, PinInfo, StatusFilter } from './status.ts'
 
 /**
  * Which pins the caller of a listing is looking for. This is a hint that lets the listing use an index. It yields every
@@ -629,6 +603,8 @@ export interface AddedOutput {
   version?: string
   /** With `version`, if a backup has lost so much that the version counts as incomplete: what it has lost. */
   loss?: string
+  /** Set on the last output if factor -1 has yielded a single copy in a cluster of several peers: why, and the fix. */
+  singleCopy?: string
 }
 
 /** A block without its data. */
@@ -651,138 +627,3 @@ export type UploadPart =
   | { readonly type: 'output'; readonly output: Omit<AddedOutput, 'allocations' | 'kept' | 'version'> }
   /** The last part, without which nothing is pinned. */
   | { readonly type: 'end'; readonly roots: readonly CidText[] }
-
-/** The use cases that a cluster peer offers through its APIs. This is the only port that `rest-api` depends on. */
-export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryApi, InvitationApi {
-  readonly accounts?: AccountsApi
-  readonly gatewaySource?: GatewaySource
-  readonly sites?: SiteApi
-  readonly takedowns?: TakedownApi
-  gateway?(): GatewayInfo
-  /** The cluster as an account sees it with a token of these scopes. The same arguments return the same object. */
-  viewOf?(account: string, scopes: readonly Scope[]): AccountView
-  /** The view for an upload token. It has no scopes, but its `add` works once, within the token's size limit. */
-  uploadViewOf?(token: AccessToken): AccountView
-
-  id(options?: AbortOptions): Promise<PeerInfo>
-  version(): string
-  peerStatus(): PeerStatus
-  /** Without a leader: whether the other peers ignore the writes of this one. */
-  readonly isDistrusted?: boolean
-  stateAge(): StateAge
-  /**
-   * Resolves when this peer has applied every write that any peer acknowledged before the call, which makes subsequent
-   * reads linearizable. Throws NO_LEADER, CATCHING_UP, NO_CONSISTENT_READ.
-   */
-  readBarrier(options?: AbortOptions): Promise<void>
-  /** Every member, this one included; unreachable ones carry `error`. */
-  peers(options?: AbortOptions): AsyncIterable<PeerInfo>
-  /** The peers that a name or an ID prefix can refer to, without calling them. If absent, the APIs take only IDs. */
-  peerNames?(): readonly NamedPeer[]
-  peerAdd(peer: PeerId, options?: ChangeOptions): Promise<PeerInfo>
-  peerRemove(peer: PeerId, options?: ChangeOptions): Promise<void>
-  /**
-   * Removes a peer without losing replicas, and reports progress. A reachable peer is removed only once other peers
-   * hold its pins. If too few peers would remain, the removal fails unless `isForced` is set. Throws PEER_NEEDED,
-   * LAST_REPLICA, QUORUM_NEEDED.
-   */
-  peerRemoval?(peer: PeerId, options?: { isForced?: boolean } & ChangeOptions): AsyncIterable<readonly PeerRemoval[]>
-
-  pin(pin: Pin, options?: ChangeOptions): Promise<Pin>
-  pinPath(path: string, pinOptions: PinOptions, options?: ChangeOptions): Promise<Pin>
-  /**
-   * Replaces the pin of the CID `from` with `pin`. The call returns without waiting for the new content to be fetched.
-   * The old pin is removed later, once enough peers hold the new one. The new pin gets at least as many replicas as the
-   * old pin had. If the new CID is already pinned, its number of replicas is not reduced either.
-   */
-  replace?(from: CidText, pin: Pin, options?: ChangeOptions): Promise<Pin>
-  /** A dry run of the `pin` method. It returns the same result, including the allocations, or throws the same error. */
-  pinDryRun(pin: Pin, options?: AbortOptions): Promise<Pin>
-  pinPathDryRun(path: string, pinOptions: PinOptions, options?: AbortOptions): Promise<Pin>
-  unpin(cid: CidText, options?: ChangeOptions): Promise<Pin>
-  unpinPath(path: string, options?: ChangeOptions): Promise<Pin>
-  /** `filter` is a bitmask of PinType values. Pins are yielded in key order. */
-  pins(filter: number, options?: PinListOptions): AsyncIterable<readonly SizedPin[]>
-  /**
-   * Streams pinset changes in log order, indefinitely. `since` is the index of the last change the caller has seen;
-   * without it, only new changes are yielded. A `replaced` change means that some changes are no longer available and
-   * the caller must reread the whole pinset. Throws STOPPED.
-   */
-  changes(options?: { since?: number } & AbortOptions): AsyncIterable<readonly StateChange[]>
-  pinGet(cid: CidText, options?: AbortOptions): Promise<SizedPin>
-
-  /** If an account has pinned the CID in both modes, `mode` selects the request. The default is the recursive one. */
-  status(cid: CidText, options?: { local?: boolean; mode?: Pin['mode'] } & AbortOptions): Promise<GlobalPinInfo>
-  /**
-   * `withReplication` adds `replication` to each pin that one of its peers lacks, also if all of them are absent, and
-   * omits the pins that need no replicas.
-   */
-  statusAll(
-    filter: StatusFilter,
-    options?: { local?: boolean; withReplication?: boolean } & AbortOptions,
-  ): AsyncIterable<readonly GlobalPinInfo[]>
-  /** Explains the status of a pin on each peer and suggests a fix. */
-  explain(cid: CidText, options?: AbortOptions): Promise<PinExplanation>
-  /**
-   * On each peer, compares the pinset with the pins in IPFS and reads some or all blocks from disk. Missing and corrupt
-   * blocks are fetched from other peers. Yields one item per peer as it finishes.
-   */
-  verify?(options?: VerifyOptions & AbortOptions): AsyncIterable<readonly PinsetCheck[]>
-  recover(cid: CidText, options?: { local?: boolean } & AbortOptions): Promise<GlobalPinInfo>
-  recoverAll(options?: { local?: boolean } & AbortOptions): AsyncIterable<readonly GlobalPinInfo[]>
-
-  /** An implementation receives complete arguments. `addSourcesOf` and `addOptionsOf` make them from ordinary ones. */
-  add(sources: AsyncIterable<AddSource>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput>
-  addCar(car: AsyncIterable<Uint8Array>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput>
-  /** The CIDs of those blocks, out of at most 1,024, that an incremental upload has to send. */
-  missingBlocks?(blocks: readonly BlockRef[], options?: AbortOptions): Promise<readonly CidText[]>
-  /**
-   * Pins the roots of an incremental upload, once the allocated peers have their whole DAGs. While that takes, it yields
-   * an item without `cid` and `bytes` every few seconds. Refuses `shard`, `noPin` and `verify`. The data of the parts is
-   * not copied, and must not be modified.
-   */
-  addBlocks?(
-    parts: AsyncIterable<UploadPart>,
-    addOptions: AddOptions,
-    options?: ChangeOptions,
-  ): AsyncIterable<AddedOutput>
-  /** `isForced` also deletes the blocks of pins that have no confirmed replica. */
-  repoGc(options?: { local?: boolean; isForced?: boolean } & AbortOptions): Promise<readonly RepoGc[]>
-  /** Like `repoGc`, but reports each peer as it starts and finishes, and counts the blocks instead of listing them. */
-  repoGcWithProgress?(options?: AbortOptions): AsyncIterable<readonly GcProgress[]>
-  /** The totals over all repositories. Unreachable peers are omitted. */
-  repoStat(options?: AbortOptions): Promise<RepoStat>
-  /** The CID that a path (`/ipfs/…`, `/ipns/…`, `/ipld/…`) points to. */
-  resolve(path: string, options?: ResolveOptions): Promise<CidText>
-  /** The file at a path. Throws IPFS_FAILED if there is none. */
-  fileAt?(path: string, options?: AbortOptions): Promise<ContentFile>
-  /**
-   * What the name of a pin stands for. `fileAt`, `dagAt` and `entriesAt` then also take `/name/NAME/PATH`. Throws
-   * NAME_NOT_FOUND, NAME_AMBIGUOUS.
-   */
-  resolveName?(name: string, options?: AbortOptions): Promise<NameTarget>
-  /** The DAG at a path, of any codec. Throws PATH_NOT_FOUND if a segment of the path does not exist. */
-  dagAt?(path: string, options?: AbortOptions): Promise<ContentDag>
-  /** The entries of the directory at a path. For a file, the only entry is the file itself. */
-  entriesAt?(path: string, options?: FolderOptions & AbortOptions): AsyncIterable<readonly ContentEntry[]>
-
-  connectGraph(options?: AbortOptions): Promise<ConnectGraph>
-  /** A summary of every peer. Does not list pins. */
-  overview?(options?: AbortOptions): Promise<ClusterOverview>
-  /** The most recent log lines of a peer. Empty if the peer's settings do not allow showing them. */
-  peerLog?(peer: PeerId, options?: AbortOptions): Promise<readonly string[]>
-  /** The time series of a numeric metric for each peer, since this peer started. */
-  metricHistory?(name: string): readonly MetricHistory[]
-  alerts(): readonly Alert[]
-  bandwidth(): ReadonlyMap<string, Bandwidth>
-  metrics(name: string): readonly Metric[]
-  metricNames(): readonly string[]
-}
-
-/**
- * The cluster as one account sees it: a single peer that holds only that account's pins, events and history. Every
- * method checks its scope, and all methods about peers, other accounts or the whole pinset throw SCOPE_MISSING.
- */
-export interface AccountView extends ClusterApi {
-  readonly requests: RequestApi
-}

@@ -1,14 +1,3 @@
-import type { PeerId } from './pin.ts'
-import type { AbortOptions } from './runtime.ts'
-import type { PinFault } from './verify.ts'
-
-declare module './ports.ts' {
-  interface AddedOutput {
-    /** Set on the last output if factor -1 has yielded a single copy in a cluster of several peers: why, and the fix. */
-    singleCopy?: string
-  }
-}
-
 /** The replicas of one pin. It is under-replicated if `confirmed < required`, and unavailable if `confirmed` is 0. */
 export interface ReplicaCount {
   /** Number of reachable members whose IPFS node holds the pin. */
@@ -62,34 +51,3 @@ export interface ReplicaHealth {
 /** The administrative state of a member. Only `active` and `maintenance` peers get new pins. */
 export const PEER_STATES = ['active', 'draining', 'leaving', 'maintenance', 'full'] as const
 export type PeerState = (typeof PEER_STATES)[number]
-
-/** Pins that block an operation. */
-export interface BlockedPins {
-  readonly count: number
-  /** The first few of the blocking pins, each with its reason. */
-  readonly examples: readonly PinFault[]
-}
-
-export interface Verdict {
-  readonly isSafe: boolean
-  /** One sentence for each reason why the action is unsafe. Empty if it is safe. */
-  readonly reasons: readonly string[]
-  readonly pins: BlockedPins
-}
-
-export interface PeerCheck {
-  readonly peer: PeerId
-  /** Whether the cluster keeps its quorum, and every pin keeps a replica, while the peer is stopped. */
-  readonly stop: Verdict
-  /** Whether the peer is safe to stop, and the other peers also hold the minimum number of replicas of all its pins. */
-  readonly wipe: Verdict
-  /** Number of pins whose other replicas have not been read yet. Until a later check has done so, a wipe is unsafe. */
-  readonly reading?: number
-}
-
-/** Queries about confirmed replicas. Results are not cached: each call queries the peers. */
-export interface ReplicaApi {
-  replicaHealth?(options?: AbortOptions): Promise<ReplicaHealth>
-  /** Makes every peer compare the pinset with the pins in its IPFS node. Throws NOT_A_MEMBER. */
-  peerCheck?(peer: PeerId, options?: AbortOptions): Promise<PeerCheck>
-}

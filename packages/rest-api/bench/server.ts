@@ -4,10 +4,9 @@
  */
 import { Readable } from 'node:stream'
 import { type Logger, pinOf } from '@cluster/interface'
+import { ROUTES, storedPin } from '@cluster/interface/api'
 import { FakeClusterApi, systemClock } from '@cluster/testkit'
 import { fastify } from 'fastify'
-import { storedPin } from '../src/contract/pin-json.ts'
-import { ROUTES } from '../src/contract/routes.ts'
 import { createRestServer, restApiConfig } from '../src/index.ts'
 
 const [, , kind, recordsText] = process.argv

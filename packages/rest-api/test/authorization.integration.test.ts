@@ -1,17 +1,16 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { type IncomingMessage, request } from 'node:http'
 import { type AccessToken, type ClusterApi, ClusterError, type Scope } from '@cluster/interface'
+import { ACCOUNT_HEADER } from '@cluster/interface/api'
 import { unlessAborted } from '@cluster/runtime'
 import { eventually, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { type FastifyInstance, fastify } from 'fastify'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { ACCOUNT_HEADER } from '../src/contract/access.ts'
 import { prepareScope } from '../src/http/api-scope.ts'
-import { CompleteApi } from '../src/http/complete-api.ts'
 import { createRestServer, restApiConfig } from '../src/index.ts'
 import { createPinningService } from '../src/pinning-service/index.ts'
 import { INTERCEPTED } from '../src/proxy/handler.ts'
-import { REQUEST, TOKEN, withAccounts } from './busy-accounts.ts'
+import { REQUEST, TOKEN, viewOfFake, withAccounts } from './busy-accounts.ts'
 import { CID } from './busy-cluster.ts'
 import { startProxy } from './proxy-for-test.ts'
 import { rawRequest } from './raw-request.ts'
@@ -49,7 +48,7 @@ async function setUp(section: object = { basic_auth_credentials: USERS }) {
       return token
     },
   })
-  const viewOf = vi.spyOn(api, 'viewOf').mockReturnValue(view)
+  const viewOf = vi.spyOn(api, 'viewOf').mockReturnValue(viewOfFake(view))
   const [clock, logger] = [new VirtualClock(), new MemoryLogger()]
   const config = restApiConfig.parse({ http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0', ...section })
   const start = async (create: typeof createPinningService) => {
@@ -109,7 +108,7 @@ test('a route that declares no scope does not start', async () => {
   const app = fastify().register(async (scope) => {
     const config = restApiConfig.parse({})
     prepareScope(scope, {
-      api: new CompleteApi(fakeApi()),
+      cluster: fakeApi(),
       config: () => config,
       clock: new VirtualClock(),
       logger: new MemoryLogger(),
@@ -149,7 +148,7 @@ test.each([
 describe('a token', () => {
   test('is served from its view, under a name that identifies it', async () => {
     const { api, view, viewOf, rest, proxy, issue } = await setUp()
-    const [pin, add] = [vi.spyOn(view, 'pin'), vi.spyOn<ClusterApi, 'add'>(view, 'add')]
+    const [pin, add] = [vi.spyOn(view, 'pin'), vi.spyOn<Pick<ClusterApi, 'add'>, 'add'>(view, 'add')]
     const token = issue(['pin', 'add'])
     await rest(`POST /pins/${CID}`, token)
     await proxy('POST /api/v0/add', { ...token, ...MULTIPART }, '--b--\r\n')
@@ -210,7 +209,7 @@ describe('a token', () => {
         ])
       ).map(({ status, header }) => (status < 300 ? 'ok' : [status, header('retry-after')].join()))
     const token = issue(['read'])
-    accounts.throttle = () => {
+    accounts.admit = async () => {
       throw new ClusterError('RATE_LIMITED', { limit: 1, retryAfterMs: 1_001 })
     }
     expect(await ask(token)).toEqual(Array(3).fill('429,2'))
@@ -350,7 +349,7 @@ describe('open requests', () => {
   ] as const)('that wait are cancelled when their token ends, even after a disconnect: %s', async (port, line) => {
     const { view, ports, issue, end, changed, clock, daemon } = await setUp()
     const signals: (AbortSignal | undefined)[] = []
-    vi.spyOn<ClusterApi, 'pinPath'>(view, 'pinPath').mockImplementation((_path, _pin, options) => {
+    vi.spyOn<Pick<ClusterApi, 'pinPath'>, 'pinPath'>(view, 'pinPath').mockImplementation((_path, _pin, options) => {
       signals.push(options?.signal)
       return unlessAborted(new Promise<never>(() => {}), options?.signal)
     })

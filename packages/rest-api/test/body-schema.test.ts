@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import * as z from 'zod'
-import { ZOD } from '../src/contract/body-schema.ts'
+import { ZOD } from '../src/contract/body-zod.ts'
 
 const texts = ZOD.dictionary(z.string())
 

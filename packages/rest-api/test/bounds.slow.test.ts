@@ -1,10 +1,10 @@
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import type { BulkLine } from '@cluster/interface'
+import type { Route } from '@cluster/interface/api'
+import { ROUTES } from '@cluster/interface/api'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import type { Route } from '../src/contract/route.ts'
-import { ROUTES } from '../src/contract/routes.ts'
 import { busyCluster, requestOf } from './busy-cluster.ts'
 import { startServer } from './server-for-test.ts'
 

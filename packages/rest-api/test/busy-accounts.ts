@@ -1,4 +1,5 @@
 import type { AccessToken, Account, AccountsApi, AccountView, ClusterApi, PinRequest } from '@cluster/interface'
+import { withRefusals } from '@cluster/interface/api'
 
 export const ACCOUNT: Account = {
   name: 'acme',
@@ -37,8 +38,13 @@ export const REQUEST: PinRequest = {
 
 const PAGE = { requests: [REQUEST], next: 'cursor', count: 2 }
 
+export const viewOfFake = (fake: Partial<ClusterApi> & Pick<AccountView, 'requests'>): AccountView => ({
+  ...withRefusals(fake),
+  requests: fake.requests,
+})
+
 /** Adds accounts that return non-empty data on every route, but are not enabled. */
-export function withAccounts<Api extends ClusterApi>(api: Api) {
+export function withAccounts<Api extends Partial<ClusterApi>>(api: Api) {
   const accounts: AccountsApi = {
     isEnabled: false,
     get requiresCredentials() {
@@ -48,7 +54,8 @@ export function withAccounts<Api extends ClusterApi>(api: Api) {
     onChange: () => () => {},
     authenticate: (text) => (text === UPLOAD_TOKEN ? { ...TOKEN, scopes: [], maxBytes: 100 } : TOKEN),
     catchUp: async () => {},
-    throttle: () => {},
+    admit: async () => {},
+    recordUse: () => {},
     list: async () => [ACCOUNT],
     get: async () => ACCOUNT,
     create: async () => ACCOUNT,
@@ -75,8 +82,9 @@ export function withAccounts<Api extends ClusterApi>(api: Api) {
     create: one,
     replace: one,
     set: one,
+    follow: one,
     remove: one,
   }
-  const view: AccountView = Object.assign(Object.create(api), { requests })
-  return Object.assign(api, { accounts, viewOf: () => view, uploadViewOf: () => Object.assign(api, { requests }) })
+  const view = { ...withRefusals(api), requests }
+  return Object.assign(api, { accounts, viewOf: () => view, uploadViewOf: () => view })
 }

@@ -9,9 +9,9 @@ import {
   type RestoredPin,
   TrackerStatus,
 } from '@cluster/interface'
+import type { Route } from '@cluster/interface/api'
 import { FAKE_PEER_ID, type FakeClusterApi, fakePeer, fakeReadyStatus } from '@cluster/testkit'
 import { UPLOAD_TYPE } from '../src/contract/content-types.ts'
-import type { Route } from '../src/contract/route.ts'
 import { encodeParts } from '../src/contract/upload-frames.ts'
 import { ACCOUNT, withAccounts } from './busy-accounts.ts'
 import { busyGateway } from './busy-gateway.ts'

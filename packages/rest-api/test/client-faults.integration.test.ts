@@ -21,7 +21,7 @@ const customServer = async (listener: RequestListener): Promise<string> => {
 }
 
 test('aborting a call also cancels it on the server', async () => {
-  const api: ClusterApi = fakeApi()
+  const api: Partial<ClusterApi> = fakeApi()
   const state = { began: false, aborted: false }
   api.status = (_cid, { signal } = {}) => {
     state.began = true
@@ -59,7 +59,7 @@ test.each([60_000.5, 2 ** 31, 2 ** 32, Number.POSITIVE_INFINITY])(
 )
 
 test('a stream times out', async () => {
-  const api: ClusterApi = fakeApi()
+  const api: Partial<ClusterApi> = fakeApi()
   api.pins = async function* (_filter, { signal } = {}) {
     yield [pinOf(CID)]
     await new Promise((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason)))

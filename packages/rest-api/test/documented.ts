@@ -1,7 +1,7 @@
+import type { Route } from '@cluster/interface/api'
+import { ROUTES, type RouteName } from '@cluster/interface/api'
 import * as z from 'zod'
 import { openApiDocument } from '../src/contract/openapi.ts'
-import type { Route } from '../src/contract/route.ts'
-import { ROUTES, type RouteName } from '../src/contract/routes.ts'
 import type { RawResponse } from './raw-request.ts'
 
 /** The parts of an OpenAPI document that are used to validate responses. */

@@ -21,7 +21,8 @@ const serve = (chunks: readonly (Uint8Array | Error)[], config = {}, name = 'a.h
       }
     },
   }
-  return startServer(Object.assign(fakeApi(), { fileAt: async () => file }), config)
+  const dagAt = async () => ({ ...file, block: four, file, car: file.read, tar: file.read }) as ContentDag
+  return startServer(Object.assign(fakeApi(), { dagAt }), config)
 }
 const four = Buffer.from('<b>a')
 const headerOf = ({ headers }: { headers: readonly (readonly [string, string])[] }, name: string) =>

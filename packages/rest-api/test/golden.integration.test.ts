@@ -21,7 +21,7 @@ const LISTEN = { http_listen_multiaddress: ['/ip4/127.0.0.1/tcp/0', `/unix${sock
 const AUTH = { http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0', ...RECORDED_AUTH }
 
 /** The fake API for the recording that is being replayed. */
-let current: ClusterApi = fakeApi()
+let current: Partial<ClusterApi> = fakeApi()
 const api = new Proxy({} as ClusterApi, { get: (_target, name) => Reflect.get(current, name) })
 const clock = new VirtualClock()
 const serverOf = (section: object): RestServer =>

@@ -17,7 +17,7 @@ import { UPLOAD_TYPE } from '../src/contract/content-types.ts'
 import { encodeParts } from '../src/contract/upload-frames.ts'
 import { blockCluster, MIB, noise, reusing } from './block-cluster.ts'
 import { rawRequest } from './raw-request.ts'
-import { fakeApi, startServer } from './server-for-test.ts'
+import { startServer } from './server-for-test.ts'
 
 const LARGE = noise('large', MIB + 300_000)
 const INCREMENTAL = ['/blocks/missing', '/add/blocks', '/blocks/missing']
@@ -271,11 +271,6 @@ describe('the routes', () => {
       { type: 'end', roots: [] },
     ]),
   ])
-
-  test.each(['/blocks/missing', '/add/blocks'])('%s is not found on a cluster without its method', async (path) => {
-    const { port } = await startServer(fakeApi())
-    expect(await rawRequest(port, { method: 'POST', path, headers, body })).toMatchObject({ status: 404 })
-  })
 
   test('keep the connection alive with empty lines, and refuse a truncated body', async () => {
     const { port } = await setUp()

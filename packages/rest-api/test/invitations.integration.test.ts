@@ -11,7 +11,7 @@ const CREATED = { ...INVITATION, token: 'join1_x', addresses: ['/ip4/192.0.2.1/t
 async function start(section: Parameters<typeof startServer>[1] = {}) {
   const calls: InviteOptions[] = []
   const api = Object.assign(fakeApi(), {
-    async invite(options: InviteOptions) {
+    async invite(options: InviteOptions = {}) {
       calls.push(options)
       return CREATED
     },

@@ -1,9 +1,6 @@
 import { PinType, pinOf, TrackerStatus } from '@cluster/interface'
+import { globalPinInfo, parseJson, ROUTES, storedPin, submittedPin } from '@cluster/interface/api'
 import { describe, expect, test } from 'vitest'
-import { parseJson } from '../src/contract/json-values.ts'
-import { storedPin, submittedPin } from '../src/contract/pin-json.ts'
-import { ROUTES } from '../src/contract/routes.ts'
-import { globalPinInfo } from '../src/contract/status-json.ts'
 
 const { codec: addedOutput } = ROUTES.add.answer
 const { codec: alerts } = ROUTES.alerts.answer

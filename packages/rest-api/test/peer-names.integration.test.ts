@@ -1,9 +1,9 @@
 import { type NamedPeer, pinOf } from '@cluster/interface'
+import type { Route } from '@cluster/interface/api'
+import { ROUTES, withRefusals } from '@cluster/interface/api'
 import { FAKE_PEER_ID } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { createRestClient, type Transport } from '../src/client/index.ts'
-import type { Route } from '../src/contract/route.ts'
-import { ROUTES } from '../src/contract/routes.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
@@ -97,7 +97,7 @@ it('selects pins by the name of their holder', async () => {
 })
 
 it('looks up no name for an account', async () => {
-  const { api, send } = await setUp(KNOWN, { viewOf: () => fakeApi() })
+  const { api, send } = await setUp(KNOWN, { viewOf: () => withRefusals(fakeApi()) })
   const headers = { 'x-cluster-account': 'friend' }
   for (const peer of ['garage', '12D3KooWPw'])
     for (const [method, path] of [

@@ -1,6 +1,6 @@
 import { type ByteRange, ClusterError } from '@cluster/interface'
 import { expect, test, vi } from 'vitest'
-import { TOKEN, withAccounts } from './busy-accounts.ts'
+import { TOKEN, viewOfFake, withAccounts } from './busy-accounts.ts'
 import { CID } from './busy-cluster.ts'
 import { startProxy } from './proxy-for-test.ts'
 import { fakeApi } from './server-for-test.ts'
@@ -19,7 +19,7 @@ async function fileAt(path: string) {
 async function setUp() {
   const api = withAccounts(fakeApi())
   const view = Object.assign(fakeApi(), { requests: api.viewOf().requests, fileAt })
-  vi.spyOn(api, 'viewOf').mockReturnValue(view)
+  vi.spyOn(api, 'viewOf').mockReturnValue(viewOfFake(view))
   api.accounts.authenticate = () => ({ ...TOKEN, scopes: ['read'] })
   const { post } = await startProxy((_, res) => res.end('from the daemon'), { api })
   const cat = (more: string) => post(`cat?arg=${CID}/abcd&${more}`, undefined, [['Authorization', 'Bearer ipfsc_0']])

@@ -1,8 +1,6 @@
 import { type ClusterApi, ClusterError } from '@cluster/interface'
-import type { Codec } from '../src/contract/codec.ts'
-import { parseJson } from '../src/contract/json-values.ts'
-import type { Route } from '../src/contract/route.ts'
-import { ROUTES, type RouteName } from '../src/contract/routes.ts'
+import type { Codec, Route } from '@cluster/interface/api'
+import { parseJson, ROUTES, type RouteName } from '@cluster/interface/api'
 
 export interface Recording {
   name: string

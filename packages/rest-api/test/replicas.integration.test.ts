@@ -96,7 +96,7 @@ test('DELETE /peers/{peer} stops waiting when its client disconnects', async () 
 
 test('a timeout in the middle of a stream is reported as one', async () => {
   const api = Object.assign(fakeApi(), {
-    async *rebalance({ signal }: { signal: AbortSignal }) {
+    async *rebalance({ signal = AbortSignal.abort() } = {}) {
       yield [{ moved: 0, left: 1, peers: [] }]
       await once(signal, 'abort')
     },

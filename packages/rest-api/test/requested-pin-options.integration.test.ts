@@ -1,7 +1,7 @@
 import type { Pin } from '@cluster/interface'
+import { ADD_OPTIONS, PIN_OPTIONS } from '@cluster/interface/api'
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
-import { ADD_OPTIONS, PIN_OPTIONS } from '../src/contract/parameters.ts'
 import { namesOf, withCanonicalNames } from '../src/http/parameter-names.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 

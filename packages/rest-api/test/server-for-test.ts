@@ -8,7 +8,7 @@ type Section = z.input<typeof restApiConfig>
 
 /** Starts a server on a free loopback port for the duration of one test. */
 export const startServer = async (
-  api: ClusterApi,
+  api: Partial<ClusterApi>,
   section: Section = {},
   clock = new VirtualClock(),
   options: Parameters<typeof createRestServer>[2] = {},

@@ -1,9 +1,8 @@
 import { ClusterError, PinType, pinOf, type StateAge } from '@cluster/interface'
+import type { Route } from '@cluster/interface/api'
+import { CONSISTENT, ROUTES } from '@cluster/interface/api'
 import { describe, expect, test } from 'vitest'
 import { createClient } from '../src/client/index.ts'
-import { CONSISTENT } from '../src/contract/parameters.ts'
-import type { Route } from '../src/contract/route.ts'
-import { ROUTES } from '../src/contract/routes.ts'
 import { type RawResponse, rawRequest } from './raw-request.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 

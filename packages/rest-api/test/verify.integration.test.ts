@@ -37,10 +37,3 @@ test('an unknown parameter is refused, so that no sample passes for a full check
   })
   expect([status, body]).toEqual([400, expect.stringContaining('unknown parameter whole')])
 })
-
-test('fails if the cluster does not support verification', async () => {
-  const { port } = await startServer(fakeApi())
-  const { status, body } = await rawRequest(port, { method: 'POST', path: '/verify' })
-  expect(status).toBe(400)
-  expect(body).toContain('does not support verifying')
-})

@@ -1,9 +1,8 @@
 import type { ClusterApi } from '@cluster/interface'
+import type { Route } from '@cluster/interface/api'
+import { DRY_RUN, LOCAL, ROUTES } from '@cluster/interface/api'
 import { describe, expect, test, vi } from 'vitest'
 import { UPLOAD_TYPE } from '../src/contract/content-types.ts'
-import { DRY_RUN, LOCAL } from '../src/contract/parameters.ts'
-import type { Route } from '../src/contract/route.ts'
-import { ROUTES } from '../src/contract/routes.ts'
 import { INTERCEPTED } from '../src/proxy/handler.ts'
 import { startProxy } from './proxy-for-test.ts'
 import { rawRequest } from './raw-request.ts'
@@ -52,7 +51,7 @@ async function serve({ method, path, body: kind }: Route) {
   const accounts = recording({}, { isEnabled: false, requiresCredentials: false, onChange: () => () => {} })
   const ports = { sites: recording({}, {}), takedowns: recording({}, {}) }
   const required = method === 'POST' && path === ROUTES.setSite.path ? 'name=a&' : ''
-  const api = recording<ClusterApi>(fakeApi(), { accounts, ...ports, version: () => '1' })
+  const api = recording<Partial<ClusterApi>>(fakeApi(), { accounts, ...ports, version: () => '1' })
   const { port } = await startServer(api)
   const target = path
     .replace(':peer', PEER)
@@ -105,6 +104,7 @@ describe.each(BOOLEANS)('$name of $method $path', ({ parameter, name, ...route }
   test('uses its default if empty, unless the default is more destructive', async () => {
     const ask = await serve(route)
     if (parameter === DRY_RUN || parameter === LOCAL) expect(await ask(`${name}=`)).toMatch(/^400 .*no value/)
+    else if (route.isStrict) expect(await ask(`${name}=`)).toMatch(/^400 /)
     else expect(await ask(`${name}=`)).toBe(await ask(''))
   })
 })
@@ -118,7 +118,8 @@ test.each(WRITES)('$method $path never ignores a dry run', async (route) => {
     )
   if (route.body === undefined)
     for (const body of ['dry_run=true', '{"dryRun":true}']) expect(await ask('', body), body).toMatch(/^400 .*dry/)
-  if (!WITHOUT_PARAMETERS.includes(route)) expect(await ask('dry-run=false&trace=7')).toBe(await ask(''))
+  if (!WITHOUT_PARAMETERS.includes(route) && !route.isStrict)
+    expect(await ask('dry-run=false&trace=7')).toBe(await ask(''))
 })
 
 describe('the IPFS proxy', () => {

@@ -61,7 +61,7 @@ export interface FakeClusterOptions {
  * An in-memory cluster in which operations complete immediately and every pin is on every peer. Tests set its fields,
  * inject errors with `failNext`, and inspect `calls`.
  */
-export class FakeClusterApi implements ClusterApi {
+export class FakeClusterApi implements Partial<ClusterApi> {
   readonly calls: string[] = []
   readonly adds: RecordedAdd[] = []
   readonly pinset = new Map<CidText, SizedPin>()

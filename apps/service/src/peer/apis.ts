@@ -91,7 +91,7 @@ export class Apis {
    * Starts the HTTP APIs. `own` holds the libp2p addresses of this peer. Throws PORT_IN_USE or CONFIG_INVALID. Call
    * `stop` even after an error, since some APIs may have started.
    */
-  async start(api: ClusterApi, own: readonly MultiaddrText[]): Promise<void> {
+  async start(api: Partial<ClusterApi>, own: readonly MultiaddrText[]): Promise<void> {
     const { config, configFolder, clock, logger, metrics, tracing } = this.#deps
     const onStop = this.#stops.add
     const { restapi, ipfsproxy, pinsvcapi, gateway } = servedApis(config)

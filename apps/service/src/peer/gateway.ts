@@ -26,7 +26,11 @@ export interface RunningGateway {
 }
 
 /** Throws PORT_IN_USE or CONFIG_INVALID. */
-export async function startGateway(api: ClusterApi, config: GatewayConfig, deps: Deps): Promise<RunningGateway> {
+export async function startGateway(
+  api: Partial<ClusterApi>,
+  config: GatewayConfig,
+  deps: Deps,
+): Promise<RunningGateway> {
   const { configFolder, clock, metrics, tracing } = deps
   const logger = deps.logger.child('gateway')
   const { createGateway } = await import('@cluster/gateway')
@@ -45,7 +49,7 @@ export async function startGateway(api: ClusterApi, config: GatewayConfig, deps:
 }
 
 /** The listeners start before the peer exists, so its source is looked up for each call. */
-function lateSource(api: ClusterApi): GatewaySource {
+function lateSource(api: Partial<ClusterApi>): GatewaySource {
   const source = (): GatewaySource => {
     const { gatewaySource } = api
     if (gatewaySource === undefined) throw new ClusterError('STARTING', {})

@@ -1,4 +1,5 @@
 import { type AccountsApi, ClusterError, type Logger } from '@cluster/interface'
+import { withRefusals } from '@cluster/interface/api'
 import { modeOf } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { accountsMarkerOf, hasAccounts, markAccounts } from '../upgrade/accounts-marker.ts'
@@ -8,7 +9,7 @@ export interface LateAccounts {
   /** Refuses anonymous requests from now on. Resolves when the marker is on disk, or rejects with DISK_FAILED. */
   requireCredentials(): Promise<void>
   /** Forwards all further calls. Once `caughtUp` resolves, the peer knows whether it has accounts. */
-  open(accounts: Required<AccountsApi>, caughtUp: Promise<void>): void
+  open(accounts: AccountsApi, caughtUp: Promise<void>): void
   /** Resolves when no write of the marker is pending. */
   flush(): Promise<void>
 }
@@ -20,7 +21,7 @@ export interface LateAccounts {
 export function lateAccounts(config: ServiceConfig, logger: Logger): LateAccounts {
   const { folder } = modeOf(config)
   let isMarked = hasAccounts(config)
-  let opened: Required<AccountsApi> | undefined
+  let opened: AccountsApi | undefined
   let saving = Promise.resolve()
   const listeners = new Set<() => void>()
   const requireCredentials = () => {
@@ -30,12 +31,18 @@ export function lateAccounts(config: ServiceConfig, logger: Logger): LateAccount
     saving = saved.catch((err: unknown) => logger.error('cannot record that this peer requires credentials', { err }))
     return saved
   }
-  const real = (): Required<AccountsApi> => {
+  const real = (): AccountsApi => {
     if (opened === undefined) throw new ClusterError('STARTING', {})
     return opened
   }
+  const handlers = {
+    get accounts() {
+      return opened
+    },
+  }
   return {
     accounts: {
+      ...withRefusals(handlers, () => (opened ? undefined : new ClusterError('STARTING', {}))).accounts,
       get isEnabled() {
         return opened?.isEnabled ?? isMarked
       },
@@ -50,22 +57,10 @@ export function lateAccounts(config: ServiceConfig, logger: Logger): LateAccount
         return () => void listeners.delete(listener)
       },
       authenticate: (token) => real().authenticate(token),
-      throttle: (account) => real().throttle(account),
-      admit: async (...args) => real().admit?.(...args),
+      admit: async (...args) => real().admit(...args),
       catchUp: async (...args) => real().catchUp(...args),
-      list: async (...args) => real().list(...args),
-      get: async (...args) => real().get(...args),
-      create: async (...args) => real().create(...args),
-      setQuota: async (...args) => real().setQuota(...args),
-      remove: async (...args) => real().remove(...args),
-      tokens: async (...args) => real().tokens(...args),
-      createToken: async (...args) => real().createToken(...args),
-      revokeToken: async (...args) => real().revokeToken(...args),
-      setSuspended: async (...args) => real().setSuspended(...args),
-      finalizeUpgrade: async (...args) => real().finalizeUpgrade(...args),
       tokensFor: (holder) => real().tokensFor(holder),
       recordUse: (id) => real().recordUse(id),
-      requests: async (...args) => real().requests(...args),
     },
     requireCredentials,
     flush: () => saving,

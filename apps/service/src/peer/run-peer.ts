@@ -2,7 +2,9 @@ import { join } from 'node:path'
 import type { Peer } from '@cluster/core'
 import { HostPubSub, onDuplicateIdentity, type RelayOptions } from '@cluster/host'
 import { hostConfigOf } from '@cluster/host/section'
+import type { ClusterApi } from '@cluster/interface'
 import { type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
+import { withRefusals } from '@cluster/interface/api'
 import { CLUSTER_RPC_PROTOCOL } from '@cluster/rpc'
 import { Stops, systemRandom } from '@cluster/runtime'
 import { startWebhooks, type Webhooks } from '@cluster/webhooks'
@@ -27,7 +29,6 @@ import { Apis } from './apis.ts'
 import { type DaemonConsensus, daemonConsensus } from './consensus.ts'
 import { createIpfs, type Ipfs, reportIpfs } from './ipfs.ts'
 import { lateAccounts } from './late-accounts.ts'
-import { lateApi } from './late-api.ts'
 import { createNetwork, type Network } from './network.ts'
 import { metricsOf, tracingOf } from './observability.ts'
 import { relayOptionsOf } from './relay.ts'
@@ -117,11 +118,15 @@ async function startDaemonPeer(
   const backups = new ScheduledBackups()
   const facts = new DaemonFacts({ ipfs, apis, backups, config: () => live?.config ?? config, configFolder, clock })
   const early = lateAccounts(config, logger.child('cluster'))
-  const late = lateApi({
-    accounts: early.accounts,
-    gateway: apis.gateway,
-    ...(live && { reloadConfig: () => live.reload() }),
-  })
+  // The servers start before the peer, which can wait days for others, and must answer health checks meanwhile.
+  const api: Partial<ClusterApi> = Object.assign(
+    Object.create(withRefusals({}, () => new ClusterError('STARTING', {}))),
+    {
+      accounts: early.accounts,
+      gateway: apis.gateway,
+      ...(live && { reloadConfig: () => live.reload() }),
+    },
+  )
   const listening = new AbortController()
   const consensus = daemonConsensus(config, {
     self: identity.id,
@@ -161,7 +166,7 @@ async function startDaemonPeer(
     waitUntilReady: false,
     listeners: {
       async start() {
-        await apis.start(late.api, consensus.sharesHost ? network.addresses() : [])
+        await apis.start(api, consensus.sharesHost ? network.addresses() : [])
         if (live !== undefined) onReload(live, listening.signal, (next) => apis.configure(next))
       },
       async stop() {
@@ -178,7 +183,7 @@ async function startDaemonPeer(
   // The file is in the data directory, so that the invitations end when this peer leaves its cluster.
   await inviter.open(join(consensus.folder, 'invitations.json'), invitingPeerOf(options, peer, network, consensus))
   early.open(peer.cluster.accounts, peer.session.readiness.whenCaughtUp(listening))
-  late.open(peer.cluster)
+  Object.setPrototypeOf(api, peer.cluster)
   metrics?.follow(peer, network.host, facts)
   return { ...peer, ready: serve(options, peer, { ipfs, backups }, listening.signal) }
 }

@@ -114,7 +114,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
     configure({ cluster: next, tags }) {
       for (const informer of parts.informers) if (informer instanceof TagsInformer && tags) informer.configure(tags)
       ownTags = tags?.tags ?? ownTags
-      cluster.configure(next)
+      parts.tasks.configure(next)
     },
     async start() {
       // A ping announces a new member, and this peer's own is the regular occasion to repeat failed queries.

@@ -7,6 +7,7 @@ import {
   type PeerId,
   type StateReader,
 } from '@cluster/interface'
+import { PEER_CALL_NAMES } from '@cluster/interface/api'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { IpfsPort } from '../common/ipfs/index.ts'
@@ -21,7 +22,6 @@ import type { PeersDeps } from '../membership/peers/deps.ts'
 import {
   allPeers,
   type HostInfo,
-  type InvitationService,
   ownInfo,
   ownLinks,
   type PeerService,
@@ -34,10 +34,8 @@ import type { ReplicaObserver } from '../replication/replicas/observer.ts'
 import { hasContentToHandOver } from '../replication/retention/index.ts'
 import type { AccountService, CredentialPolicy } from '../services/accounts/index.ts'
 import type { GcDeps } from '../services/content/gc.ts'
-import { collectLocalGarbage, verifyHere } from '../services/content/index.ts'
-import type { VerifyDeps } from '../services/content/verify.ts'
+import { collectLocalGarbage } from '../services/content/index.ts'
 import type { BlockSource } from '../services/gateway/source.ts'
-import type { StatusService } from '../services/status/index.ts'
 import { firstOrphans } from '../storage/adoption/first-orphans.ts'
 import type { Orphans } from '../storage/adoption/store.ts'
 import type { BlockStore, ReplicaChecker } from '../storage/blocks/index.ts'
@@ -47,6 +45,8 @@ import { purgeHere } from '../storage/history/purge.ts'
 import { historyPage } from '../storage/history/sync.ts'
 import type { ControlledTracker } from '../storage/tracker/controlled-tracker.ts'
 import type { PinNeeds } from '../storage/tracker/deps.ts'
+import { register } from './register.ts'
+import type { Features } from './wiring/features.ts'
 
 export interface LocalPeerDeps {
   readonly state: Pick<StateReader, 'get'>
@@ -65,19 +65,16 @@ export interface LocalPeerDeps {
   readonly host: Pick<HostInfo, 'webhooks'>
   readonly capacity: Capacity
   readonly links: SwarmLinks
-  readonly invitations: InvitationService
   readonly checker: ReplicaChecker
   readonly replicas: ReplicaObserver
   readonly peers: PeerService
   readonly monitoring: MonitorService
   readonly placement: Placement
-  readonly status: StatusService
   readonly blocks: BlockSource
   readonly accounts: AccountService
   readonly peersDeps: PeersDeps
   readonly undoDeps: UndoDeps
   readonly gcDeps: GcDeps
-  readonly verifyDeps: VerifyDeps
   readonly clock: Clock
 }
 
@@ -102,9 +99,9 @@ function accountCallsOf(
 }
 
 /** Implements the RPC methods that other peers call on this one. */
-export const localPeerOf = (deps: LocalPeerDeps): LocalPeer => {
-  const { self, tracker, ipfs, store, consensus, peers, monitoring, placement, status } = deps
-  const { policy, checker, needs, clock, peersDeps, undoDeps, gcDeps, verifyDeps } = deps
+export const localPeerOf = (deps: LocalPeerDeps, features: Features): LocalPeer => {
+  const { tracker, ipfs, store, consensus, peers, monitoring, placement } = deps
+  const { policy, checker, needs, clock, peersDeps, undoDeps, gcDeps } = deps
   const collect = (options: { isForced?: boolean } & AbortOptions) =>
     policy.allowsRemoteGc
       ? collectLocalGarbage(gcDeps, options)
@@ -144,12 +141,6 @@ export const localPeerOf = (deps: LocalPeerDeps): LocalPeer => {
     statusAll: (filter, options) => tracker.statusAll(filter, options),
     recover: (cid, options) => tracker.recover(cid, options),
     recoverAllLocal: (options) => tracker.recoverAll(options),
-    overview: (options) => status.overviewHere(options),
-    log: () => peers.log(self),
-    config: () => peers.config(self),
-    invitations: () => deps.invitations.listHere(),
-    revokeInvitation: (id, { from }) => deps.invitations.revokeHere(id, { by: { user: undefined, address: from } }),
-    explain: (cid, options) => status.explainHere(cid, options),
     pullBlocks,
     blockGet: async (cid, options) => (await pullBlocks({ cids: [cid], bytesMax: 0 }, options))[0] ?? new Uint8Array(),
     blockOwners: (cid, options) => deps.blocks.ownersOf(cid, options),
@@ -164,7 +155,6 @@ export const localPeerOf = (deps: LocalPeerDeps): LocalPeer => {
       return holdings
     },
     orphans: (options) => firstOrphans(deps.orphans, options),
-    verifyLocal: (wanted, options) => verifyHere(verifyDeps, wanted, options),
     hasContent: (wanted, options) => hasContent(undoDeps, wanted, options),
     readReplica: (request, options) => deps.replicas.readHere(request, options),
     repoGcLocal: collect,
@@ -173,18 +163,13 @@ export const localPeerOf = (deps: LocalPeerDeps): LocalPeer => {
     progress: (questions, options) => deps.accounts.progress.report(questions, options),
     webhooks: async (question) => deps.host.webhooks?.(question) ?? '',
     pinSizes: (cids) => deps.capacity.sizes.answer(cids),
-    repoStat: (options) => ipfs.repoStat(options),
-    swarmPeers: (options) => ipfs.swarmPeers(options),
     blockStream: (blocks, options) => store.storeStream(blocks, options),
-    storeAll: (request, options) => store.storeAll(request, options),
-    missingBlocks: (blocks, options) => store.missingBlocks(blocks, options),
-    beginUpload: (request, options) => store.beginUpload(request, options),
-    storeBatch: (messages, options) => store.storeBatch(messages, options),
-    completeDags: (request, options) => store.completeDags(request, options),
-    endUpload: (request, options) => store.endUpload(request, options),
     history: (request, options) => historyPage(undoDeps, request, options),
     purge: (operation, options) => purgeHere(undoDeps, operation, options),
     sealBatch: (options) => sealBatch({ policy, clock }, options),
+    ...register(['storeAll', 'missingBlocks', 'beginUpload', 'storeBatch', 'completeDags', 'endUpload'], [store]),
+    ...register(['repoStat', 'swarmPeers'], [ipfs]),
+    ...register(PEER_CALL_NAMES, features, 'Here'),
     ...consensus.service,
   }
 }

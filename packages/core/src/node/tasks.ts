@@ -46,6 +46,7 @@ export class Tasks implements Startable {
   /** The tasks whose interval may change. */
   readonly #timed: readonly { readonly key: IntervalKey; readonly task: Loop }[]
   #isRunning = false
+  hasStarted = false
 
   constructor(deps: TasksDeps) {
     const { settings, clock, logger, tracker, replicas, monitoring, status, placement, pins, accounts } = deps
@@ -85,8 +86,10 @@ export class Tasks implements Startable {
     this.#listen()
   }
 
+  /** A failing task does not make this reject. */
   async start(): Promise<void> {
     this.#isRunning = true
+    this.hasStarted = true
     for (const task of this.#all) await task.start()
   }
 

@@ -1,11 +1,11 @@
 import {
   type AccountView,
   type AddOptions,
-  type ClusterApi,
   dateOf,
   isIncompleteVersion,
   lastRunOf,
   nanosOf,
+  type Operations,
   PinKey,
   pinMarks,
   retentionOf,
@@ -50,7 +50,7 @@ async function start() {
   }
 }
 
-async function textAt(api: ClusterApi, cid: string): Promise<string> {
+async function textAt(api: Operations, cid: string): Promise<string> {
   const file = await api.fileAt?.(`/ipfs/${cid}`)
   return Buffer.concat(await Array.fromAsync(file?.read() ?? []))
     .toString()

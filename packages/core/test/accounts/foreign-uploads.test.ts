@@ -1,4 +1,4 @@
-import { type AccountView, type AddOptions, type ClusterApi, pinOf, SCOPES, type UploadPart } from '@cluster/interface'
+import { type AccountView, type AddOptions, type Operations, pinOf, SCOPES, type UploadPart } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { CarBufferWriter } from '@ipld/car'
 import { CID } from 'multiformats/cid'
@@ -13,7 +13,7 @@ const BACKUP = { name: 'papers', keep: 3, metadata: { 'pin-saved-from': 'laptop:
 const DENIED = { code: 'ACCESS_DENIED' }
 const INCOMPLETE = { code: 'BAD_REQUEST', message: expect.stringContaining('is incomplete: it lacks block') }
 
-const addPapers = async (api: ClusterApi, options: Partial<AddOptions> = {}): Promise<string> => {
+const addPapers = async (api: Operations, options: Partial<AddOptions> = {}): Promise<string> => {
   const sources = upload(file('papers/lease', 'the lease'), file('papers/will', 'the will'))
   return (await run(collect(api.add(sources, addOptions(options))))).at(-1)?.cid ?? ''
 }

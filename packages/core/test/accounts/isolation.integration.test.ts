@@ -1,9 +1,9 @@
 import { targetOf } from '@cluster/accounts'
 import {
   type AccountView,
-  type ClusterApi,
   ClusterError,
   IpfsPinStatus,
+  type Operations,
   PinType,
   pinOf,
   requestersOf,
@@ -20,7 +20,7 @@ import { account, cidsOf, flat, once, onePeer, reaches } from './support.ts'
 const [shared, fresh] = [cidOf('shared'), cidOf('fresh')]
 const ONE = { replicationFactorMin: 1, replicationFactorMax: 1 }
 
-async function addSharded(cluster: ClusterApi, shardSize = 1_000_000n): Promise<string> {
+async function addSharded(cluster: Operations, shardSize = 1_000_000n): Promise<string> {
   async function* file() {
     yield { type: 'file', path: 'file', content: once(new Uint8Array(600_000)) } as const
   }

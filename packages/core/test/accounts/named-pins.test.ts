@@ -1,4 +1,4 @@
-import { ADMIN_ACCOUNT, type ClusterApi, type PinListOptions, PinType, pinHasName, pinOf } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type Operations, type PinListOptions, PinType, pinHasName, pinOf } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import { addOptions, file, upload } from '../support/uploads.ts'
@@ -7,14 +7,14 @@ import { ALL, account, backupOf, flat } from './support.ts'
 
 const [a, b, c] = ['a', 'b', 'c'].map(cidOf) as [string, string, string]
 
-const listed = (api: ClusterApi, options?: PinListOptions) => flat(api.pins(PinType.all, options))
+const listed = (api: Operations, options?: PinListOptions) => flat(api.pins(PinType.all, options))
 
 describe.each(['an administrator', 'an account'])('the named pin of %s', (who) => {
   /** `a` is only a version, `b` also an unnamed pin, and `c` also a pin with another name. */
   async function setUp() {
     const { cluster } = await virtualPeer()
     const view = who === 'an account' ? await account(cluster, 'alice') : cluster.viewOf(ADMIN_ACCOUNT, ALL)
-    const api: ClusterApi = who === 'an account' ? view : cluster
+    const api: Operations = who === 'an account' ? view : cluster
     await api.pin(pinOf(b))
     await api.pin(pinOf(c, { name: 'build' }))
     for (const cid of [a, b, c]) await view.requests.set({ cid, name: 'website' }, { keep: 3 })

@@ -1,5 +1,5 @@
 import {
-  type ClusterApi,
+  type Operations,
   type PartialAddOptions,
   PINSET_BACKUP,
   PinKey,
@@ -16,12 +16,12 @@ const SAVED = { metadata: { [PinKey.savedFrom]: 'laptop:/docs' } }
 const REFUSED = { code: 'BACKUPS_EXPOSED' }
 const ACCEPTANCE = pinOf(PUBLIC_BACKUPS.cid)
 
-async function add(api: ClusterApi, text: string, options: PartialAddOptions): Promise<string> {
+async function add(api: Operations, text: string, options: PartialAddOptions): Promise<string> {
   const sources = ReadableStream.from([{ type: 'file' as const, path: 'file', content: once(text) }])
   const outputs = await run(Array.fromAsync(api.add(sources, addOptions({ name: 'docs', ...options }))))
   return outputs.at(-1)?.cid ?? ''
 }
-const save = (api: ClusterApi, text = 'diary') => add(api, text, { keep: 3, ...SAVED })
+const save = (api: Operations, text = 'diary') => add(api, text, { keep: 3, ...SAVED })
 
 async function publicPeer() {
   const ipfs = Object.assign(new FakeIpfs(), { refusesStrangers: false })

@@ -1,6 +1,7 @@
+import type { ClusterApi } from '@cluster/interface'
 import {
   type AccountView,
-  type ClusterApi,
+  type Operations,
   PinType,
   type Quota,
   type RequestStatus,
@@ -37,7 +38,7 @@ export async function accountAtFormat3({ session }: Pick<Peer, 'session'>, name:
 export const flat = async <T>(chunks: AsyncIterable<readonly T[]> | undefined): Promise<T[]> =>
   (await Array.fromAsync(chunks ?? [])).flat()
 
-export const cidsOf = async (api: ClusterApi): Promise<string[]> =>
+export const cidsOf = async (api: Operations): Promise<string[]> =>
   (await flat(api.pins(PinType.all))).map(({ cid }) => cid).sort()
 
 export const reaches = (view: AccountView, id: string, status: RequestStatus) =>
@@ -47,5 +48,5 @@ export async function* once(text: string | Uint8Array): AsyncGenerator<Uint8Arra
   yield Buffer.from(text)
 }
 
-export const backupOf = async (api: ClusterApi): Promise<string> =>
+export const backupOf = async (api: Operations): Promise<string> =>
   (await Array.fromAsync(api.backup?.() ?? [])).join('')

@@ -1,4 +1,4 @@
-import type { AddOptions, ClusterApi } from '@cluster/interface'
+import type { AddOptions, Operations } from '@cluster/interface'
 import { expect, it, vi } from 'vitest'
 import { PinService } from '../../src/services/pins/index.ts'
 import { addOptions } from '../support/uploads.ts'
@@ -8,7 +8,7 @@ import { ALL, account, cidsOf } from './support.ts'
 const KIB = 1_024
 
 /** Uploads files whose sizes are given in KiB. Returns the names that were reported, and how many KiB were read. */
-async function upload(api: ClusterApi, files: Record<string, number>, more: Partial<AddOptions> = {}) {
+async function upload(api: Operations, files: Record<string, number>, more: Partial<AddOptions> = {}) {
   const result = { names: [] as string[], read: 0, error: undefined as unknown }
   async function* content(path: string, blocks: number) {
     for (let i = 0; i < blocks; i++, result.read++) yield Buffer.alloc(KIB, `${path} ${i} `)

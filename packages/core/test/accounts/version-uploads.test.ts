@@ -1,9 +1,9 @@
 import {
   type AddOptions,
   type AddSource,
-  type ClusterApi,
   isIncompleteVersion,
   isPublished,
+  type Operations,
   PinKey,
   pinOf,
 } from '@cluster/interface'
@@ -15,7 +15,7 @@ import { ALL, account, cidsOf, flat, once } from './support.ts'
 
 const file = (text: string, path = 'file'): AddSource => ({ type: 'file', path, content: once(text) })
 
-async function upload(api: ClusterApi, input: string | AddSource[], more: Partial<AddOptions> = {}) {
+async function upload(api: Operations, input: string | AddSource[], more: Partial<AddOptions> = {}) {
   const sources = ReadableStream.from(typeof input === 'string' ? [file(input)] : input)
   const outputs = await Array.fromAsync(api.add(sources, addOptions({ name: 'docs', keep: 3, ...more })))
   const { cid = '', version = '' } = outputs.at(more.shard ? 0 : -1) ?? {}

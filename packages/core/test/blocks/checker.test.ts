@@ -6,7 +6,6 @@ import { ClusterError, type IpfsConnector, IpfsPinStatus, pinOf } from '@cluster
 import { pause } from '@cluster/runtime'
 import { MemoryLogger, SeededRandom, settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest'
-import { decodePeerOverview, encodePeerOverview } from '../../src/common/rpc/peer-overview.ts'
 import type { CheckOptions } from '../../src/storage/blocks/check/check.ts'
 import { type ScrubRecord, type ScrubStore, scrubFile } from '../../src/storage/blocks/check/record.ts'
 import { ReplicaChecker } from '../../src/storage/blocks/index.ts'
@@ -445,9 +444,6 @@ describe('a peer that has lost its blocks, but not its pins', () => {
     const [, second] = (await world.first.cluster.overview()).peers
     expect(second?.scrub).toMatchObject({ corruptBlocks: 20, repairedBlocks: 20, completedAt: expect.any(BigInt) })
     expect(second?.alerts).toMatchObject([{ name: 'corrupt_blocks', peer: world.peer(1).id }])
-    const sent = await world.peer(1).cluster.overviewHere()
-    const { scrub, alerts } = decodePeerOverview(encodePeerOverview(sent))
-    expect({ scrub, alerts }).toEqual({ scrub: sent.scrub, alerts: sent.alerts })
   })
 
   it('refetches all of them when a download meets one', async () => {

@@ -1,7 +1,6 @@
 import { type PinsetCheck, PinType, pinOf, TrackerStatus } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { decodePinsetCheck, encodePinsetCheck } from '../../src/common/rpc/pinset-check.ts'
 import { SAMPLE_INTERVAL_MS } from '../../src/storage/blocks/check/sampler.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
@@ -142,15 +141,6 @@ describe('comparing the pinset with what IPFS holds', () => {
     expect(second).toMatchObject({ faults: [], error: '', malformed: { count: 1, examples } })
     await settle()
     expect(await statusOn(1)).toBe(TrackerStatus.pinned)
-  })
-
-  it('sends unchecked pins to other peers, and accepts results without that field', async () => {
-    await pinned(1)
-    const [check] = await verified({ local: true })
-    const notChecked = { count: 3, examples: [{ cid: a, name: '', why: 'unknown codec' }] }
-    for (const sent of check === undefined ? [] : [check, { ...check, notChecked }])
-      expect(decodePinsetCheck(encodePinsetCheck(sent))).toStrictEqual(sent)
-    expect.assertions(2)
   })
 
   it.each([

@@ -1,5 +1,5 @@
 import { keyOf } from '@cluster/connector-kit'
-import { type AccountView, type AddOptions, type ClusterApi, PinKey, pinOf, storedPinJson } from '@cluster/interface'
+import { type AccountView, type AddOptions, type Operations, PinKey, pinOf, storedPinJson } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { withTrailer } from '@cluster/runtime/backup'
 import type { CID } from 'multiformats/cid'
@@ -43,7 +43,7 @@ type Peer = Awaited<ReturnType<typeof setUp>>
 
 const mark = (cid: CID, more = {}) => ({ [PinKey.published]: `${cid}`, ...more })
 
-async function edit(api: ClusterApi, cid: CID, more: object) {
+async function edit(api: Operations, cid: CID, more: object) {
   const results = await flat(api.editPins?.({ cids: [`${cid}`] }, { metadata: mark(cid, more) }))
   for (const { error } of results) if (error !== '') throw new Error(error)
 }
@@ -125,7 +125,7 @@ it('what is public already is not checked again', async () => {
 })
 
 describe('an upload', () => {
-  async function upload(api: ClusterApi | AccountView, path: string, more: Partial<AddOptions> = {}) {
+  async function upload(api: Operations | AccountView, path: string, more: Partial<AddOptions> = {}) {
     const sources = ReadableStream.from([{ type: 'file' as const, path, content: once('text') }])
     const options = addOptions({ wrap: true, hidden: true, metadata: { [PinKey.published]: 'true' }, ...more })
     return (await run(Array.fromAsync(api.add(sources, options)))).findLast(({ name }) => name === '')?.cid ?? ''

@@ -1,7 +1,7 @@
 import {
   ADMIN_ACCOUNT,
-  type ClusterApi,
   type ClusterError,
+  type Operations,
   pinOf,
   type SiteAddress,
   type SiteDetails,
@@ -20,7 +20,7 @@ const host = 'www.example.org'
 
 const refusal = (code: string) => expect.objectContaining({ code })
 
-function sitesOf({ sites }: ClusterApi) {
+function sitesOf({ sites }: Operations) {
   if (sites === undefined) throw new Error('the API has no sites')
   return sites
 }

@@ -1,7 +1,7 @@
 import {
   ADMIN_ACCOUNT,
-  type ClusterApi,
   nanosOf,
+  type Operations,
   type PinEdit,
   PinKey,
   type PinSelection,
@@ -18,7 +18,7 @@ const [a, b, c] = [cidOf('a'), cidOf('b'), cidOf('c')]
 const ONE = { replicationFactorMin: 1, replicationFactorMax: 1 }
 const OPTIONS = { name: 'tax', metadata: { year: '2026', state: 'draft' }, expireAt: nanosOf(4e12) }
 
-const edit = (api: ClusterApi, selection: PinSelection, change: PinEdit, isDryRun = false) =>
+const edit = (api: Operations, selection: PinSelection, change: PinEdit, isDryRun = false) =>
   flat(api.editPins?.(selection, change, { isDryRun }))
 
 async function start() {

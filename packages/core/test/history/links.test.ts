@@ -1,7 +1,7 @@
 import { keyOf } from '@cluster/connector-kit'
 import {
-  type ClusterApi,
   nanosOf,
+  type Operations,
   PINSET_BACKUP,
   type PinEdit,
   PinKey,
@@ -27,7 +27,7 @@ async function start(holder: string) {
   const { cluster, ipfs } = await virtualPeer()
   new DagIpfs(ipfs).stored.set(keyOf(content), blocks.get(cid) as Uint8Array)
   const view = holder === 'a request' ? await account(cluster, 'alice') : cluster.viewOf('admin', ALL)
-  const api: ClusterApi = holder === 'a request' ? view : cluster
+  const api: Operations = holder === 'a request' ? view : cluster
   const edit = async (change: PinEdit) => operationOf(await flat(api.editPins?.({ cids: [cid] }, change)))
   const settled = async () => {
     for (const { id } of (await view.requests.list({})).requests) await reaches(view, id, 'pinned')

@@ -18,7 +18,7 @@ it('applies new replication factors to the next pin, and a new interval immediat
   }
   const settings = { ...testSettings, replicationFactorMin: 1, replicationFactorMax: 2, pinRecoverIntervalMs: 60_000 }
   const needingRestart = { peername: 'another', followerMode: true }
-  cluster.configure({ ...settings, ...needingRestart })
+  deps.tasks.configure({ ...settings, ...needingRestart })
   await settle()
   expect(runs).toBe(1)
   await world.clock.advance(120_000)

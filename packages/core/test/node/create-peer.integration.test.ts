@@ -10,8 +10,8 @@ import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { PEERS } from '../../../pinset/test/samples.ts'
-import { Cluster } from '../../src/node/cluster.ts'
 import { createPeer } from '../../src/node/create-peer.ts'
+import { Tasks } from '../../src/node/tasks.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
@@ -36,14 +36,18 @@ it('a peer with only the `ipfs` option pins content', async () => {
 })
 
 it("a peer is not ready before its tasks start, since an unpin must follow the claim of Go's pins", async () => {
-  let wasReady: boolean | undefined
-  const start = vi.spyOn(Cluster.prototype, 'start').mockImplementation(function (this: Cluster) {
-    wasReady = this.peerStatus().ready
+  const held = Promise.withResolvers<void>()
+  const start = vi.spyOn(Tasks.prototype, 'start').mockImplementation(async function (this: Tasks) {
     start.mockRestore()
+    await held.promise
     return this.start()
   })
-  const peer = await createPeer({ ipfs: new FakeIpfs() })
+  const peer = await createPeer({ ipfs: new FakeIpfs(), waitUntilReady: false })
   onTestFinished(() => peer.stop())
+  await eventually(() => peer.internals.status.ofPeer().ready)
+  const wasReady = peer.cluster.peerStatus().ready
+  held.resolve()
+  await peer.ready
   expect([wasReady, peer.cluster.peerStatus().ready]).toEqual([false, true])
 })
 

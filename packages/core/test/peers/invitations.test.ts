@@ -28,18 +28,20 @@ const serviceAmong = (others: readonly PeerId[], followerMode = false) =>
 
 it('a Go peer has no invitations, whereas an unreachable peer may have some', async () => {
   const service = serviceAmong(['go', 'down', 'inviter'])
-  expect(await service.list()).toEqual({ invitations: [INVITATION], unreachable: ['down'] })
-  await expect(service.revoke('b2')).rejects.toMatchObject({
+  expect(await service.invitations()).toEqual({ invitations: [INVITATION], unreachable: ['down'] })
+  await expect(service.revokeInvitation('b2')).rejects.toMatchObject({
     code: 'REVOCATION_UNCONFIRMED',
     data: { peers: ['down'] },
   })
-  await expect(serviceAmong(['go', 'inviter']).revoke('b2')).rejects.toMatchObject({ code: 'INVITATION_NOT_FOUND' })
+  await expect(serviceAmong(['go', 'inviter']).revokeInvitation('b2')).rejects.toMatchObject({
+    code: 'INVITATION_NOT_FOUND',
+  })
 })
 
 it('a revocation waits only for the peer that has the invitation', async () => {
-  expect(await serviceAmong(['silent', 'inviter']).revoke('a1')).toEqual(INVITATION)
+  expect(await serviceAmong(['silent', 'inviter']).revokeInvitation('a1')).toEqual(INVITATION)
 })
 
 it('a peer in follower mode invites nobody', async () => {
-  await expect(serviceAmong([], true).create()).rejects.toMatchObject({ code: 'FOLLOWER_MODE' })
+  await expect(serviceAmong([], true).invite()).rejects.toMatchObject({ code: 'FOLLOWER_MODE' })
 })

@@ -36,7 +36,7 @@ it('keeps the old pin until enough peers hold the new one, even if the peer that
   expect(pinset()).toEqual([a, b].sort())
   await release(b, [two])
   world.lagging.set(world.first.id, [])
-  await world.first.cluster.stop()
+  await world.first.deps.tasks.stop()
   await nextScan()
   expect(pinset()).toEqual([b])
 })

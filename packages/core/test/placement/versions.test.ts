@@ -1,4 +1,4 @@
-import type { ClusterApi, IpfsConnector, PeerId } from '@cluster/interface'
+import type { IpfsConnector, Operations, PeerId } from '@cluster/interface'
 import { describe, expect, it, vi } from 'vitest'
 import { InFlight } from '../../src/replication/placement/allocator/in-flight.ts'
 import { noise } from '../capacity/dags.ts'
@@ -57,7 +57,7 @@ async function start(...disks: number[]) {
   }
 }
 
-const allocationsOf = (cluster: ClusterApi, cids: readonly string[]): Promise<(readonly PeerId[])[]> =>
+const allocationsOf = (cluster: Operations, cids: readonly string[]): Promise<(readonly PeerId[])[]> =>
   Promise.all(cids.map(async (cid) => (await cluster.pinGet(cid)).allocations))
 
 describe('the versions of a name', () => {

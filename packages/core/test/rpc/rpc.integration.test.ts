@@ -1,7 +1,7 @@
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import type { LogStatusHandler, RequestLogStatus } from '@cluster/consensus-raft'
-import type { LogOptions } from '@cluster/interface'
+import type { LogOptions, PeerOverview } from '@cluster/interface'
 import {
   type Block,
   type BlockRef,
@@ -15,6 +15,7 @@ import {
   TrackerStatus,
   type VerifyOptions,
 } from '@cluster/interface'
+import type { LocalExplanation } from '@cluster/interface/api'
 import type { LogStatus } from '@cluster/raft'
 import { CLUSTER_RPC_PROTOCOL, RpcClient, RpcServer, streamOpener } from '@cluster/rpc'
 import { MemoryLogger, systemClock } from '@cluster/testkit'
@@ -26,8 +27,6 @@ import { cidOf, PEERS } from '../../../pinset/test/samples.ts'
 import type { HistoryRequest } from '../../src/common/rpc/history.ts'
 import { peerMethods } from '../../src/common/rpc/methods.ts'
 import type { AgedMetric, MetricWatch } from '../../src/common/rpc/metric-table.ts'
-import type { ReportedOverview } from '../../src/common/rpc/peer-overview.ts'
-import type { LocalExplanation } from '../../src/common/rpc/pin-explanation.ts'
 import type { LocalPeer, RemotePeers } from '../../src/common/rpc/remote-peers.ts'
 import type { ReportChunk, ReportRequest } from '../../src/common/rpc/replica-report.ts'
 import { createRemotePeers } from '../../src/common/rpc/rpc-remote-peers.ts'
@@ -95,7 +94,9 @@ const EXPLANATION: LocalExplanation = {
   fix: 'f',
 }
 
-const OVERVIEW: ReportedOverview = {
+const OVERVIEW: PeerOverview = {
+  peer: 'id',
+  error: '',
   peername: 'one ☃',
   version: '1.1.6',
   ipfsError: 'refused',
@@ -181,7 +182,7 @@ class RecordingPeer implements LocalPeer {
     return OVERVIEW
   }
 
-  async log() {
+  async peerLog() {
     return ['a line ☃']
   }
   async invitations() {
@@ -208,7 +209,7 @@ class RecordingPeer implements LocalPeer {
   async revokeInvitation(id: string) {
     return (await this.invitations()).find((each) => each.id === id)
   }
-  async config() {
+  async peerConfig() {
     return [{ key: 'cluster.peername', value: '"☃"', origin: 'default' }]
   }
 
@@ -261,8 +262,8 @@ class RecordingPeer implements LocalPeer {
   async holdings(cids: readonly string[]) {
     return Uint8Array.from(cids, (cid) => (cid === cidOf(1) ? 2 : 0))
   }
-  async verifyLocal(wanted: VerifyOptions) {
-    this.#take('verifyLocal', wanted)
+  async verify(wanted: VerifyOptions) {
+    this.#take('verify', wanted)
     const faults = [{ cid: cidOf(1), name: 'name ☃', why: 'why' }]
     return { peer: PEERS[0], peername: 'one', pins: 4, pending: 1, blocks: 2, bytes: 3e12, faults, more: 5, error: 'e' }
   }
@@ -501,8 +502,8 @@ describe('peer RPC', () => {
 
   test('returns a pin explanation with every field', async () => {
     expect(await remote.explain(to, cidOf(1))).toEqual(EXPLANATION)
-    expect(await remote.log(to)).toEqual(await local.log())
-    expect(await remote.config(to)).toEqual(await local.config())
+    expect(await remote.peerLog(to)).toEqual(await local.peerLog())
+    expect(await remote.peerConfig(to)).toEqual(await local.peerConfig())
     expect(await remote.invitations(to)).toEqual(await local.invitations())
     for (const id of ['a1', 'b2'])
       expect(await remote.revokeInvitation(to, id)).toEqual(await local.revokeInvitation(id))
@@ -548,10 +549,10 @@ describe('peer RPC', () => {
     expect(Buffer.compare(await remote.blockGet(to, cidOf(1)), await local.blockGet(cidOf(1)))).toBe(0)
     const run = await remote.pullBlocks(to, { cids: [1, 2, 3].map(cidOf), bytesMax: 1 })
     expect(run.map((data) => data?.length)).toEqual([7 << 20, undefined, 0])
-    expect(await remote.verifyLocal(to, {})).toEqual(await local.verifyLocal({}))
-    await remote.verifyLocal(to, { cid: cidOf(1), isWhole: true })
-    expect(local.calls).toContainEqual(['verifyLocal', { isWhole: false }])
-    expect(local.calls.at(-1)).toEqual(['verifyLocal', { cid: cidOf(1), isWhole: true }])
+    expect(await remote.verify(to, { cid: undefined, isWhole: false })).toEqual(await local.verify({}))
+    await remote.verify(to, { cid: cidOf(1), isWhole: true })
+    expect(local.calls).toContainEqual(['verify', { isWhole: false }])
+    expect(local.calls.at(-1)).toEqual(['verify', { cid: cidOf(1), isWhole: true }])
   })
 
   test('identities, statuses and statistics round-trip unchanged', async () => {

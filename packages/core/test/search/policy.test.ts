@@ -1,6 +1,6 @@
 import {
-  type ClusterApi,
   defaultPinOptions,
+  type Operations,
   type Pin,
   type PinCallOptions,
   PinKey,
@@ -48,7 +48,7 @@ async function setUp() {
   return { cluster, ipfs, maySearch, alice: await account(cluster, 'alice') }
 }
 
-async function upload(api: ClusterApi): Promise<string> {
+async function upload(api: Operations): Promise<string> {
   const sources = ReadableStream.from([{ type: 'file', path: 'file', content: once('secret') } as const])
   const [added] = await Array.fromAsync(api.add(sources, addOptions({ metadata: { [PinKey.search]: 'auto' } })))
   return added?.cid ?? ''

@@ -310,7 +310,7 @@ export class Operator {
     content.isBusy = false
   }
 
-  #watch<T extends { stuck?: BlockedPins }>(
+  #watch<T extends { stuck?: BlockedPins | undefined }>(
     progress: AsyncIterable<readonly T[]> | undefined,
     onItem?: (item: T) => void,
   ): Promise<T | undefined> {

@@ -1,10 +1,8 @@
 import { isListed } from '@cluster/accounts'
 import {
-  type AccountsApi,
   type AccountView,
   ADMIN_ACCOUNT,
   type BulkChange,
-  type ClusterApi,
   nanosOf,
   pinOf,
   type Quota,
@@ -25,11 +23,6 @@ const ACCOUNTS = ['alice', 'bob', 'carol']
 const by = { user: 'operator', address: undefined }
 
 type Options = Parameters<Work<unknown>>[1]
-
-function accountsOf({ accounts }: ClusterApi): AccountsApi {
-  if (accounts === undefined) throw new TypeError('the cluster has no accounts')
-  return accounts
-}
 
 /** Accounts that send requests to any peer, mostly for content that others have pinned too, and their administrator. */
 export class Tenants {
@@ -75,14 +68,14 @@ export class Tenants {
 
   async #createAccount(name: string, quota = this.#quota()): Promise<void> {
     await this.#operator.command('createAccount', `${name} ${JSON.stringify(quota)}`, (api, options) =>
-      accountsOf(api).create(name, quota, { ...options, by }),
+      api.accounts.create(name, quota, { ...options, by }),
     )
   }
 
   async #setQuota(name: string): Promise<void> {
     const { pins = null, bytes = null, replication = null } = this.#quota()
     await this.#operator.command('setQuota', `${name} ${[pins, bytes, replication]}`, (api, options) =>
-      accountsOf(api).setQuota(name, { pins, bytes, replication }, options),
+      api.accounts.setQuota(name, { pins, bytes, replication }, options),
     )
   }
 
@@ -93,7 +86,7 @@ export class Tenants {
     let operation = ''
     const isRemoved = await this.#operator.command('removeAccount', name, (api, options) =>
       this.#removing(selects, async () => {
-        operation = (await accountsOf(api).remove(name, { ...options, isForced: true })).operation
+        operation = (await api.accounts.remove(name, { ...options, isForced: true })).operation
       }),
     )
     await world.sleep(world.random.int(0, 10 * SECOND))

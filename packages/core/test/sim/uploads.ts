@@ -1,4 +1,4 @@
-import type { AbortOptions, AddedOutput, AddOptions, ClusterApi, UploadPart } from '@cluster/interface'
+import type { AbortOptions, AddedOutput, AddOptions, Operations, UploadPart } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { CarBufferWriter } from '@ipld/car'
 import { addOptions, collect, pieces, upload } from '../support/uploads.ts'
@@ -20,7 +20,7 @@ const SHARDED = { shard: true, shardSize: BigInt(3.5 * CHUNK_BYTES) }
 
 /** Uploads a DAG as a client would, and returns the last result. */
 export async function addDag(
-  api: ClusterApi,
+  api: Operations,
   dag: Dag,
   pin: Partial<AddOptions>,
   sending: Sending,
@@ -51,7 +51,7 @@ function carOf({ cid, blocks, size }: Dag): Uint8Array {
   return writer.close({ resize: true })
 }
 
-async function* partsOf(api: ClusterApi, { cid, blocks, size }: Dag, sending: Sending): AsyncGenerator<UploadPart> {
+async function* partsOf(api: Operations, { cid, blocks, size }: Dag, sending: Sending): AsyncGenerator<UploadPart> {
   const sample = blocks.map((block) => ({ cid: block.cid, size: block.data.length }))
   const missing = await api.missingBlocks?.(sample)
   const ordered = [...blocks.slice(1), ...blocks.slice(0, 1)]

@@ -1,4 +1,4 @@
-import { type AddOptions, type AddSource, type ClusterApi, PinKey } from '@cluster/interface'
+import { type AddOptions, type AddSource, type Operations, PinKey } from '@cluster/interface'
 import { expect, it } from 'vitest'
 import { ALL, account, once, ROOT } from '../accounts/support.ts'
 import { Peers } from '../history/peers.ts'
@@ -7,7 +7,7 @@ import { clockOffBy, pass, run, virtualPeer } from '../support/virtual-peer.ts'
 
 const DAY = 86_400_000
 
-function save(api: ClusterApi, text: string, everyMs: number | undefined, more: Partial<AddOptions> = {}) {
+function save(api: Operations, text: string, everyMs: number | undefined, more: Partial<AddOptions> = {}) {
   const source: AddSource = { type: 'file', path: 'file', content: once(text) }
   const metadata = {
     [PinKey.savedFrom]: 'laptop:/home/docs',

@@ -1,7 +1,7 @@
 import { type AddOptions, type AddSource, ClusterError, decodeFileName } from '@cluster/interface'
+import { SYMLINK_BYTES_MAX } from '@cluster/interface/api'
 import { cleanPath } from '../contract/clean-path.ts'
 import { parsePartName } from '../contract/part-name.ts'
-import { SYMLINK_BYTES_MAX } from '../contract/routes/content.ts'
 import { decodePercent } from '../http/query.ts'
 import { headerParameters, headerToken } from './content-disposition.ts'
 import { type Part, parseMultipart } from './multipart.ts'

@@ -1,9 +1,9 @@
 import type { ServerResponse } from 'node:http'
+import type { Operations } from '@cluster/interface'
 import { type AddedOutput, type AddOptions, type Clock, ClusterError, errorText, isOneOf } from '@cluster/interface'
+import { addedOutput } from '@cluster/interface/api'
 import type { FastifyReply } from 'fastify'
 import { UPLOAD_SAMPLE, UPLOAD_TYPE } from '../contract/content-types.ts'
-import { addedOutput } from '../contract/routes/content.ts'
-import type { CompleteApi } from '../http/complete-api.ts'
 import { IN_BAND, inBandLine, type ListFormat, wantsNdjson } from '../http/list-format.ts'
 import { errorBody, hijackReply, JSON_TYPE, writeError, writeJson } from '../http/raw-response.ts'
 import type { RestRequest } from '../http/rest-request.ts'
@@ -16,7 +16,7 @@ import { closeConnection, mayBeProxied, uploadFormat } from './upload-format.ts'
 import { parseUploadParts } from './upload-parts.ts'
 
 export interface AddDeps {
-  readonly api: CompleteApi
+  readonly api: Operations
   readonly clock: Clock
 }
 
@@ -41,7 +41,7 @@ const DRAIN_MS = 2_000
 const LINGER_MS = 1_000
 
 /** The methods of the cluster that add content. */
-export type Adds = Pick<CompleteApi, 'add' | 'addCar'>
+export type Adds = Pick<Operations, 'add' | 'addCar'>
 
 /** Reads the body of an upload, and adds its content. */
 export type Adder = (request: RestRequest, options: AddOptions) => AsyncIterable<AddedOutput>
@@ -57,7 +57,7 @@ export const multipartAdder = (api: Adds, boundary: string): Adder =>
     for await (const output of api.addCar(content, options, callOptions)) yield { ...output, name: output.name || name }
   }
 
-function blocksAdder(api: CompleteApi, contentType: string): Adder {
+function blocksAdder(api: Operations, contentType: string): Adder {
   if (headerToken(contentType) !== UPLOAD_TYPE)
     throw new ClusterError('BAD_REQUEST', { why: `request Content-Type isn't ${UPLOAD_TYPE}` })
   return async function* (request, options) {
@@ -96,7 +96,7 @@ export interface AddResponseFormat {
  * Handles `POST /add` and `POST /add/blocks`. The response is streamed during the upload, or sent after it
  * (docs/internals/go/rest.md#adding).
  */
-export const uploadHandlers = ({ api, clock }: AddDeps) => {
+export const uploadAdapters = ({ api, clock }: AddDeps) => {
   const responder: AddResponseFormat = {
     form: (res) => (wantsNdjson(res.req) ? IN_BAND : uploadFormat(JSON_TYPE, inBandLine)),
     encode: addedOutput.encode,

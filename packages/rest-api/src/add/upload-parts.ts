@@ -1,9 +1,8 @@
 import { type BlockRef, type CidText, ClusterError, errorText, type UploadPart } from '@cluster/interface'
+import { addedOutput, parseJson } from '@cluster/interface/api'
 import { canonicalCid, cidFromBytes } from '@cluster/interface/forms'
 import { CID } from 'multiformats/cid'
 import { UPLOAD_SAMPLE } from '../contract/content-types.ts'
-import { parseJson } from '../contract/json-values.ts'
-import { addedOutput } from '../contract/routes/content.ts'
 import { FRAMES, HEADER_BYTES } from '../contract/upload-frames.ts'
 
 /** The roots are kept in memory until the upload ends. This is room for 900,000 usual CIDs. */

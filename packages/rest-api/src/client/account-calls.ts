@@ -1,7 +1,5 @@
 import type {
-  AccessToken,
   Account,
-  AccountRemoval,
   NewAccessToken,
   PinOptions,
   PinRequest,
@@ -14,44 +12,27 @@ import type {
   UploadTokenOptions,
 } from '@cluster/interface'
 import { TOKEN_PREFIX } from '@cluster/interface'
-import type { WhoAmI } from '../contract/routes/accounts.ts'
-import { ROUTES } from '../contract/routes.ts'
-import type { CallOptions, Exchange, RemovalOptions } from './exchange.ts'
-import type { RouteCalls } from './route-calls.ts'
+import { ROUTES } from '@cluster/interface/api'
+import type { CallOptions, Exchange } from './exchange.ts'
+import { type RouteCalls, segment } from './route-calls.ts'
 import { metadataEntries, optionEntries, pinOptionEntries, queryText } from './to-query.ts'
 
 /** Accounts, access tokens, pin requests and named pins. Times are Unix milliseconds. Go peers respond with 404. */
 export interface AccountCalls {
-  /** Describes the client's credentials, with the quota and usage of its account. */
-  whoAmI(options?: CallOptions): Promise<WhoAmI>
-
-  account(name: string, options?: CallOptions): Promise<Account>
   /** The first account ends anonymous access to all APIs of the cluster, so it needs credentials. */
   createAccount(name: string, quota?: Quota, options?: CallOptions): Promise<Account>
   /** Null removes a limit. Limits that are not listed stay as they are. */
   setQuota(name: string, change: QuotaChange, options?: CallOptions): Promise<Account>
-  /** Revokes the account's tokens and removes it. Fails if it has pin requests, unless `isForced` removes them too. */
-  removeAccount(name: string, options?: { readonly isForced?: boolean } & CallOptions): Promise<AccountRemoval>
-  /** Refuses the account's tokens and stops serving its sites. Its pins are kept. */
-  suspendAccount(name: string, options?: CallOptions): Promise<Account>
-  resumeAccount(name: string, options?: CallOptions): Promise<Account>
 
-  /** The tokens that the client may revoke, of one account or of all, including expired and revoked ones. */
-  tokens(options?: { readonly account?: string | undefined } & CallOptions): Promise<readonly AccessToken[]>
   createToken(token: TokenOptions, options?: CallOptions): Promise<NewAccessToken>
   /** Creates a token for one `POST /upload`. `account` defaults to that of the client's token. */
   createUploadToken(
     token: Omit<UploadTokenOptions, 'account'> & { readonly account?: string | undefined },
     options?: CallOptions,
   ): Promise<NewAccessToken>
-  revokeToken(id: string, options?: CallOptions): Promise<AccessToken>
 
   /** One page of the account's pin requests. An administrator without the `account` option searches all accounts. */
   requests(query?: RequestQuery, options?: CallOptions): Promise<RequestPage>
-  request(id: string, options?: CallOptions): Promise<PinRequest>
-  removeRequest(id: string, options?: RemovalOptions): Promise<PinRequest>
-  /** What the name of a pin stands for, also in crdt mode. */
-  resolveName: RouteCalls['resolveName']
   /**
    * Makes `target`, a CID or an IPFS path, the current version of a named pin. An older version is released once `keep`
    * newer ones are pinned. `keep` defaults to that of the previous version, or 1. With `follows`, each later change of an
@@ -65,23 +46,12 @@ export interface AccountCalls {
   ): Promise<PinRequest>
 }
 
-/** Throws TypeError for a name that would select another route, because servers decode and normalize paths. */
-export function segment(name: string): string {
-  if (/\/|^\.\.?$/.test(name))
-    throw new TypeError(`invalid name ${JSON.stringify(name)}: it cannot contain "/", or be "." or ".."`)
-  return name
-}
-
 const timeText = (ms: number | undefined) => (ms === undefined ? undefined : new Date(ms).toISOString())
 
 export const accountCalls = (exchange: Exchange, calls: RouteCalls) =>
   ({
-    account: async (name, o) => calls.account(segment(name), o),
     createAccount: async (name, quota, o) => calls.createAccount({ name, quota }, o),
-    setQuota: async (name, quota, o) => calls.setQuota(segment(name), { quota }, o),
-    removeAccount: async (name, o) => calls.removeAccount(segment(name), o),
-    suspendAccount: async (name, o) => calls.suspendAccount(segment(name), o),
-    resumeAccount: async (name, o) => calls.resumeAccount(segment(name), o),
+    setQuota: async (name, quota, o) => calls.setQuota(name, { quota }, o),
     // Unknown options are passed on, so that the server rejects a misspelled expiry.
     createToken: async ({ expiresAt, ...others }, o) => {
       // The cast only drops `readonly`, which zod's type of the body lacks.
@@ -92,7 +62,7 @@ export const accountCalls = (exchange: Exchange, calls: RouteCalls) =>
     revokeToken: async (id, o) => {
       // A whole token must not end up in a URL, which servers and proxies log.
       if (id.startsWith(TOKEN_PREFIX)) throw new TypeError('a token is revoked by its ID, not by the token itself')
-      return calls.revokeToken(segment(id), o)
+      return calls.revokeToken(id, o)
     },
     requests: async (wanted = {}, o) => {
       // An empty list would be left out of the query, and so match every request.
@@ -100,9 +70,6 @@ export const accountCalls = (exchange: Exchange, calls: RouteCalls) =>
       const query = queryText([...optionEntries(ROUTES.requests, wanted), ...metadataEntries(wanted.metadata)])
       return exchange.one('requests', { ...o, query })
     },
-    request: async (id, o) => calls.request(segment(id), o),
-    removeRequest: async (id, o) => calls.removeRequest(segment(id), o),
-    resolveName: async (name, o) => calls.resolveName(segment(name), o),
     setNamedPin: async (name, target, pin = {}, { keep, follows, signal } = {}) =>
       exchange.one('setNamedPin', {
         signal,
@@ -113,4 +80,4 @@ export const accountCalls = (exchange: Exchange, calls: RouteCalls) =>
           ...pinOptionEntries(pin),
         ]),
       }),
-  }) satisfies Partial<AccountCalls>
+  }) satisfies AccountCalls & Pick<RouteCalls, 'revokeToken'>

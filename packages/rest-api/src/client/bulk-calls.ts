@@ -6,9 +6,9 @@ import {
   rejectUnknownPinOptions,
   withoutSearchMark,
 } from '@cluster/interface'
+import { ROUTES } from '@cluster/interface/api'
 import { assertPlainPin, type BulkPathChange, encodeBulkChange, encodeBulkEnd } from '../contract/bulk-json.ts'
 import { NDJSON } from '../contract/in-band-error.ts'
-import { ROUTES } from '../contract/routes.ts'
 import { AllocationNames, hasOnlyIds } from './allocation-names.ts'
 import { coalesced } from './coalesce.ts'
 import { pathParams } from './content-calls.ts'

@@ -1,7 +1,7 @@
 /* Exports shared by the Node and browser entry points. */
 export { type AddContent, type AddEntry, type AddInput, PinType } from '@cluster/interface'
+export type { WhoAmI } from '@cluster/interface/api'
 export type { BulkPathChange } from '../contract/bulk-json.ts'
-export type { WhoAmI } from '../contract/routes/accounts.ts'
 export type { BulkResult } from './bulk-calls.ts'
 export type { CatOptions, DownloadOptions } from './content-calls.ts'
 export type { CallOptions, ReadOptions, RemovalOptions } from './exchange.ts'

@@ -1,6 +1,6 @@
+import { ROUTES } from '@cluster/interface/api'
 import { cleanPath } from '../contract/clean-path.ts'
 import { CONTENT_TYPES } from '../contract/content-types.ts'
-import { ROUTES } from '../contract/routes.ts'
 import type { CallOptions, Exchange } from './exchange.ts'
 import { RestError } from './rest-error.ts'
 import { optionEntries, queryText } from './to-query.ts'

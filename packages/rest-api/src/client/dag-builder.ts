@@ -7,8 +7,8 @@ import {
   decodeFileName,
   encodeFileName,
 } from '@cluster/interface'
+import { SYMLINK_BYTES_MAX } from '@cluster/interface/api'
 import { cleanPath } from '../contract/clean-path.ts'
-import { SYMLINK_BYTES_MAX } from '../contract/routes/content.ts'
 
 /** Builds the blocks and outputs that a peer would build from a plain upload, and returns the roots. */
 export type DagBuilder = (sources: AsyncIterable<AddSource>, sink: ImportSink) => Promise<readonly CidText[]>

@@ -4,9 +4,9 @@
  */
 
 import type { PinOptions } from '@cluster/interface'
-import { CONSISTENT, isOption } from '../contract/parameters.ts'
-import type { Route } from '../contract/route.ts'
-import { ROUTES } from '../contract/routes.ts'
+import type { Route } from '@cluster/interface/api'
+import { CONSISTENT, isOption, ROUTES } from '@cluster/interface/api'
+import { requiredOf } from './to-query.ts'
 
 /** `K` is invariant, so the list fits a type only if it has all of its keys, and no others. */
 export interface Keys<in out K> extends ReadonlyArray<K> {}
@@ -44,9 +44,10 @@ export function rejectUnknown(owner: string, options: unknown, known: readonly s
 }
 
 /** The arguments of a method of `RouteCalls`. The peer checks the keys of a body. */
-function rowOf({ path, bodySchema, query }: Route): Row {
-  const leading = (path.match(/:\w+/g)?.length ?? 0) + (bodySchema === undefined ? 0 : 1)
-  const options = query.filter(isOption).map(({ option }) => option)
+function rowOf(route: Route): Row {
+  const { path, bodySchema, query } = route
+  const leading = (path.match(/:\w+/g)?.length ?? 0) + requiredOf(route).length + (bodySchema === undefined ? 0 : 1)
+  const options = query.filter(isOption).flatMap(({ option, isArgument }) => (isArgument ? [] : option))
   return [...Array(leading), ['signal', ...options, ...(query.includes(CONSISTENT) ? ['onAge'] : [])]]
 }
 
@@ -55,9 +56,10 @@ export function withKnownOptions<Client extends object>(
   client: Client,
   declared: Readonly<Record<string, Row>>,
 ): Client {
+  const routes = new Map(Object.entries<Route>(ROUTES).map(([name, route]) => [route.as ?? name, route]))
   const calls = Object.entries(client).map(([name, call]) => {
     // The cast is safe: a method that is not declared derives from the route of its name.
-    const row = declared[name] ?? rowOf(ROUTES[name as keyof typeof ROUTES])
+    const row = declared[name] ?? rowOf(routes.get(name) as Route)
     const checked = (...args: unknown[]) => {
       if (args.slice(row.length).some((arg) => arg !== undefined))
         throw new TypeError(`${name} got ${args.length} arguments, but takes at most ${row.length}`)

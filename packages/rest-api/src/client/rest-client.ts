@@ -3,22 +3,12 @@ import type {
   AddInput,
   AddOptions,
   CidText,
-  ClusterOverview,
-  ConfigValue,
-  ContentEntry,
-  FolderOptions,
   GlobalPinInfo,
-  InviteOptions,
-  MetricHistory,
-  NewInvitation,
   PeerId,
   PeerInfo,
-  PeerStatus,
   Pin,
-  PinExplanation,
   PinOptions,
   PinsetCheck,
-  RepoGc,
   SizedPin,
   StateChange,
   StatusFilter,
@@ -26,16 +16,12 @@ import type {
   VerifyOptions,
 } from '@cluster/interface'
 import { addSourcesOf, formatTime } from '@cluster/interface'
-import { ACCOUNT_HEADER } from '../contract/access.ts'
-import { UNKNOWN_SIZES_HEADER } from '../contract/parameters.ts'
-import { formatTypeFilter } from '../contract/pin-json.ts'
-import { formatStatusFilter } from '../contract/status-json.ts'
+import { ACCOUNT_HEADER, formatStatusFilter, formatTypeFilter, UNKNOWN_SIZES_HEADER } from '@cluster/interface/api'
 import { type AccountCalls, accountCalls } from './account-calls.ts'
-import { type AdminCalls, adminCalls } from './admin-calls.ts'
-import { AllocationNames } from './allocation-names.ts'
+import { AllocationNames, peerNames } from './allocation-names.ts'
 import { type BulkCalls, bulkCalls } from './bulk-calls.ts'
 import { type ContentCalls, contentCalls, pathParams } from './content-calls.ts'
-import { type CallOptions, Exchange, type ReadOptions, type RemovalOptions } from './exchange.ts'
+import { type CallOptions, Exchange, type ReadOptions } from './exchange.ts'
 import { withFormatHint } from './format-refusal.ts'
 import { type GatewayCalls, gatewayCalls } from './gateway-calls.ts'
 import { type HistoryCalls, historyCalls } from './history-calls.ts'
@@ -138,17 +124,12 @@ export interface PinSelection extends ReadOptions, SelectionOptions {
 }
 
 /**
- * The methods whose name, arguments or documentation differ from those that derive from their routes (`RouteCalls`).
+ * The methods whose arguments differ from those that derive from their routes (`RouteCalls`).
  * A new route needs no entry. Each entry has a row in `METHOD_OPTIONS`.
  */
-interface DeclaredCalls
-  extends OperatorCalls,
-    AdminCalls,
-    BulkCalls,
-    HistoryCalls,
-    ContentCalls,
-    AccountCalls,
-    GatewayCalls {
+interface DeclaredCalls extends OperatorCalls, BulkCalls, HistoryCalls, ContentCalls, AccountCalls, GatewayCalls {
+  /** Limits the background copying of the whole cluster, or with undefined removes the limit. */
+  movesLimit(bytesPerSecond: number | undefined, options?: CallOptions): Promise<void>
   peerAdd(peer: PeerId, options?: CallOptions): Promise<PeerInfo>
   add(sources: AddInput, add?: Partial<AddOptions>, options?: UploadOptions): AsyncIterable<AddedOutput>
   /** `fileName` is the name reported in the response. It defaults to the name of the pin. */
@@ -170,63 +151,22 @@ interface DeclaredCalls
   statusCids(cids: readonly CidText[], options?: StatusOptions): AsyncIterable<GlobalPinInfo>
   /** If an account has pinned the CID in both modes, `mode` selects the request. The default is the recursive one. */
   status(cid: CidText, options?: StatusOptions & { readonly mode?: Pin['mode'] | undefined }): Promise<GlobalPinInfo>
-  recover(cid: CidText, options?: LocalOptions): Promise<GlobalPinInfo>
-  recoverAll(options?: LocalOptions): AsyncIterable<GlobalPinInfo>
   pin(cid: CidText, pin?: Partial<PinOptions>, options?: CallOptions): Promise<Pin>
   /** `path` is `/ipfs/…`, `/ipns/…` or `/ipld/…`. */
   pinPath(path: string, pin?: Partial<PinOptions>, options?: CallOptions): Promise<Pin>
   /** Returns what `pin` would return, including allocations, but changes nothing. Go peers respond with 404. */
   pinDryRun(cid: CidText, pin?: Partial<PinOptions>, options?: ReadOptions): Promise<Pin>
   pinPathDryRun(path: string, pin?: Partial<PinOptions>, options?: ReadOptions): Promise<Pin>
-  /** Explains the status of a pin on each peer, and suggests a fix. */
-  explain(cid: CidText, options?: ReadOptions): Promise<PinExplanation>
   /**
    * Compares the pinset with the pins in each peer's IPFS daemon. Missing and corrupt blocks are fetched from other
    * peers. Yields each peer's result as soon as that peer has finished.
    */
   verify(options?: VerifyOptions & CallOptions): AsyncIterable<PinsetCheck>
-  unpin(cid: CidText, options?: RemovalOptions): Promise<Pin>
-  unpinPath(path: string, options?: RemovalOptions): Promise<Pin>
-  /** Lists the directory at an IPFS path. For a file, yields just that file. Go peers respond with 404. */
-  folder(path: string, options?: FolderOptions & CallOptions): AsyncIterable<ContentEntry>
-  /** `isForced` also deletes the blocks of pins without a confirmed replica. A peer's result says whether it did. */
-  repoGc(options?: { readonly isForced?: boolean } & LocalOptions): Promise<readonly RepoGc[]>
-  /** The time series of a numeric metric on each peer. Go peers respond with 404. */
-  metricHistory(name: string, options?: CallOptions): Promise<readonly MetricHistory[]>
-  /** Returns the health of each peer and the pin counts. Does not scan the pinset. Go peers respond with 404. */
-  overview(options?: CallOptions): Promise<ClusterOverview>
-  /** A peer's most recent log lines. Empty if the peer does not expose its log. Go peers respond with 404. */
-  peerLog(peer: PeerId, options?: CallOptions): Promise<readonly string[]>
-  /** A peer's effective configuration, without secrets. Go peers respond with 404. */
-  peerConfig(peer: PeerId, options?: CallOptions): Promise<readonly ConfigValue[]>
-  /** Sets a session cookie, which a browser then sends in place of `auth`: a password or an access token. */
-  login(options?: CallOptions): Promise<void>
-  /** Returns the peer's readiness status. Does not throw if the peer is not ready. */
-  ready(options?: CallOptions): Promise<PeerStatus>
-  /** The log levels of the contacted peer, such as `info,pintracker:debug`. Go peers respond with 404. */
-  logLevels(options?: CallOptions): Promise<string>
-  /** Changes the given log levels until the peer restarts. Returns all log levels that are now in effect. */
-  setLogLevels(levels: string, options?: CallOptions): Promise<string>
-  /**
-   * Creates an invitation on the contacted peer. Whoever has its token can obtain the cluster secret. An API without
-   * users accepts this call only from its own machine. Go peers respond with 404.
-   */
-  invite(options?: InviteOptions & CallOptions): Promise<NewInvitation>
 }
 
-/** The routes that have no method of their own name, because another method serves their purpose. */
+/** The routes that have no method, because another method serves their purpose. */
 const WITHOUT_METHOD = [
-  'removal',
-  'drain',
-  'undrain',
-  'maintenance',
-  'stopRebalance',
-  'pauseMoves',
-  'resumeMoves',
-  'limitMoves',
   'unlimitMoves',
-  'plan',
-  'planPath',
   'verifyCid',
   'purgeAll',
   'file',
@@ -324,12 +264,13 @@ export function clientWith(uploader: Uploader, options: ClientOptions): RestClie
   const client: RestClient & Partial<Pick<RouteCalls, (typeof WITHOUT_METHOD)[number]>> = {
     ...calls,
     ...operatorCalls(exchange),
-    ...adminCalls(exchange, calls),
     ...bulkCalls(exchange),
     ...accountCalls(exchange, calls),
     ...gatewayCalls(exchange, calls),
     ...historyCalls(calls),
     ...contentCalls(exchange),
+    peerNames: (o) => peerNames(exchange, o),
+    movesLimit: (limit, o) => (limit === undefined ? calls.unlimitMoves(o) : calls.movesLimit(limit, o)),
     peerAdd: (peer, o) => exchange.one('peerAdd', { ...o, body: JSON.stringify({ peer_id: peer }) }),
     add: (input, add = {}, o) => withFormatHint(upload(addSourcesOf(input, add), add, o), add),
     addCar: (content, add = {}, { fileName = add.name || 'archive.car', ...o } = {}) =>
@@ -396,7 +337,6 @@ export function clientWith(uploader: Uploader, options: ClientOptions): RestClie
         query: queryText([...pinOptionEntries(await names(o).resolve(pin)), ...readEntries(o)]),
       }),
     verify: ({ cid, ...o } = {}) => (cid === undefined ? calls.verify(o) : calls.verifyCid(cid, o)),
-    setLogLevels: (levels, o) => calls.setLogLevels({ ...o, levels }),
   }
   for (const name of WITHOUT_METHOD) delete client[name]
   return withKnownOptions(client, METHOD_OPTIONS satisfies MethodOptions<DeclaredCalls>)

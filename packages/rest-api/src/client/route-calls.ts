@@ -1,41 +1,8 @@
-import type { CidText, PeerId } from '@cluster/interface'
-import type * as z from 'zod'
-import type { BodySchema } from '../contract/body-schema.ts'
-import type { CONSISTENT, Option } from '../contract/parameters.ts'
-import type { Route } from '../contract/route.ts'
-import { ROUTES, type RouteName, type ValueOf } from '../contract/routes.ts'
+import type { Arguments, CONSISTENT, Options, Route, ValueIn } from '@cluster/interface/api'
+import { ROUTES, type RouteName } from '@cluster/interface/api'
 import { pathParams } from './content-calls.ts'
 import type { Call, CallOptions, Exchange, ReadOptions } from './exchange.ts'
-import { optionEntries, queryText } from './to-query.ts'
-
-/** The arguments for the placeholders of a path. The tuples give them the names that editors show. */
-type PathArguments<Path> = Path extends `${string}/:${infer Name}/${infer Rest}`
-  ? [...Placeholder<Name>, ...PathArguments<`/${Rest}`>]
-  : Path extends `${string}/:${infer Name}`
-    ? Placeholder<Name>
-    : []
-type Placeholder<Name> = Name extends keyof Placeholders ? Placeholders[Name] : [name: string]
-interface Placeholders {
-  hash: [cid: CidText]
-  peer: [peer: PeerId]
-  id: [id: string]
-  operation: [operation: string]
-  /** Together with the `*` that follows it. */
-  namespace: [path: string]
-}
-
-type BodyArgument<R> = R extends { bodySchema?: BodySchema<infer Body> }
-  ? [Body] extends [never]
-    ? []
-    : [body: z.input<Body>]
-  : []
-
-/** The options that the query parameters `P` stand for. */
-type Options<P> = {
-  readonly [Each in P as Each extends { option: infer Name extends string } ? Name : never]?:
-    | (Each extends Option<string, infer T, unknown> ? T : never)
-    | undefined
-} & ([Extract<P, typeof CONSISTENT>] extends [never] ? CallOptions : ReadOptions)
+import { optionEntries, queryText, requiredOf } from './to-query.ts'
 
 type Result<Kind, Value> = Kind extends 'one'
   ? Promise<Value>
@@ -45,18 +12,27 @@ type Result<Kind, Value> = Kind extends 'one'
 
 type Routes = typeof ROUTES
 
+type CallOf<R extends Routes[RouteName]> = (
+  ...args: [
+    ...Arguments<R, 'sent'>,
+    options?: Options<R['query'][number], 'sent'> &
+      ([Extract<R['query'][number], typeof CONSISTENT>] extends [never] ? CallOptions : ReadOptions),
+  ]
+) => Result<R['answer']['kind'], ValueIn<R['answer']>>
+
 /**
- * A method for each route, derived from its definition. It takes the placeholders of the path, then the JSON body if the
- * route has a schema for it, and then an object with the options among its query parameters.
+ * A method for each route, derived from its declaration. It takes the placeholders of the path, the required parameters,
+ * the JSON body if the route has a schema for it, and then an object with the other parameters.
  */
 export type RouteCalls = {
-  [N in keyof Routes]: (
-    ...args: [
-      ...PathArguments<Routes[N]['path']>,
-      ...BodyArgument<Routes[N]>,
-      options?: Options<Routes[N]['query'][number]>,
-    ]
-  ) => Result<Routes[N]['answer']['kind'], ValueOf<N>>
+  [N in keyof Routes as Routes[N] extends { as: infer Name extends string } ? Name : N]: CallOf<Routes[N]>
+}
+
+/** Throws TypeError for a name that would select another route, because servers decode and normalize paths. */
+export function segment(name: string): string {
+  if (/\/|^\.\.?$/.test(name))
+    throw new TypeError(`invalid name ${JSON.stringify(name)}: it cannot contain "/", or be "." or ".."`)
+  return name
 }
 
 /** JSON would turn NaN into null, which means "no limit" in a quota. */
@@ -70,15 +46,19 @@ function callOf(route: Route, args: unknown[]): Call {
   const params: Record<string, string> = {}
   for (const [, name = ''] of route.path.matchAll(/:(\w+)/g)) {
     const value = args.shift() as string
-    Object.assign(params, name === 'namespace' ? pathParams(value) : { [name]: value })
+    Object.assign(
+      params,
+      name === 'namespace' ? pathParams(value) : { [name]: name === 'hash' ? value : segment(value) },
+    )
   }
+  const required = Object.fromEntries(requiredOf(route).map(({ option }) => [option, args.shift()]))
   const body = route.bodySchema && {
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(args.shift(), rejectNaN),
   }
   const options = (args.shift() ?? {}) as ReadOptions
   const { signal, onAge } = options
-  return { signal, onAge, params, query: queryText(optionEntries(route, options)), ...body }
+  return { signal, onAge, params, query: queryText(optionEntries(route, { ...options, ...required })), ...body }
 }
 
 export function routeCalls(exchange: Exchange): RouteCalls {
@@ -86,7 +66,8 @@ export function routeCalls(exchange: Exchange): RouteCalls {
   const methods = (Object.entries(ROUTES) as [RouteName, Route][]).map(([name, route]) => {
     const { kind } = route.answer
     const send = kind === 'one' || kind === 'nothing' ? 'one' : kind === 'text' ? 'text' : 'stream'
-    return [name, (...args: unknown[]) => exchange[send](name, callOf(route, args))]
+    const call = (...args: unknown[]) => exchange[send](name, callOf(route, args))
+    return [route.as ?? name, send === 'one' ? async (...args: unknown[]) => call(...args) : call]
   })
   return Object.fromEntries(methods) as RouteCalls
 }

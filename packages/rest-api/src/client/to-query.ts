@@ -1,8 +1,8 @@
 import type { AddOptions, PinOptions } from '@cluster/interface'
 import { formatTime, rejectUnknownPinOptions } from '@cluster/interface'
-import { isOption, type Option } from '../contract/parameters.ts'
+import type { Route } from '@cluster/interface/api'
+import { isOption, type Option } from '@cluster/interface/api'
 import { METADATA_FORMAT, VERSION_SUFFIX } from '../contract/part-name.ts'
-import type { Route } from '../contract/route.ts'
 
 export type Entry = readonly [string, string | number | bigint | boolean | undefined]
 
@@ -25,6 +25,10 @@ function optionText(parameter: Option, value: unknown): string | undefined {
 export const optionEntries = ({ query }: Route, options: object): readonly Entry[] =>
   // The cast is safe: a property that the options lack is undefined.
   query.filter(isOption).map((each) => [each.name, optionText(each, (options as Record<string, unknown>)[each.option])])
+
+/** The query parameters that are arguments of their own. */
+export const requiredOf = ({ query }: Route): readonly Option[] =>
+  query.filter(isOption).filter(({ isArgument }) => isArgument)
 
 export const metadataEntries = (metadata: Readonly<Record<string, string>> | undefined): readonly Entry[] =>
   Object.entries(metadata ?? {}).map(([key, value]) => [`meta-${key}`, value])

@@ -1,6 +1,6 @@
 import type { Clock, UploadPart } from '@cluster/interface'
+import { MISSING_BLOCKS_MAX } from '@cluster/interface/api'
 import { yieldToEventLoop } from '@cluster/runtime'
-import { MISSING_BLOCKS_MAX } from '../contract/routes/content.ts'
 
 const BATCH_BYTES = 8 * 1024 * 1024
 /** What a part counts besides its data, so that a batch of outputs or tiny blocks is bounded too. */

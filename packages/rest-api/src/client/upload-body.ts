@@ -9,10 +9,10 @@ import {
   isClusterError,
   isObject,
 } from '@cluster/interface'
+import { CID_CHARACTERS_MAX } from '@cluster/interface/api'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { systemClock, within } from '@cluster/runtime'
 import { UPLOAD_SAMPLE } from '../contract/content-types.ts'
-import { CID_CHARACTERS_MAX } from '../contract/routes/content.ts'
 import { encodeParts, type SentPart } from '../contract/upload-frames.ts'
 import { BlockBuffers } from './block-buffers.ts'
 import { type DagBuilder, dagBuilderFor } from './dag-builder.ts'

@@ -1,5 +1,5 @@
 import { type BulkChange, formatTime, type Pin, type PinOptions, PinType } from '@cluster/interface'
-import * as s from './schema.ts'
+import { s } from '@cluster/interface/api'
 
 /** A pin or unpin of the CID that the peer resolves `path` to: `/ipfs/…`, `/ipns/…` or `/ipld/…`. */
 export type BulkPathChange =

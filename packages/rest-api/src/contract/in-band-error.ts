@@ -1,5 +1,5 @@
 import type { ErrorCode } from '@cluster/interface'
-import * as s from './schema.ts'
+import { s } from '@cluster/interface/api'
 
 /**
  * The media type of newline-delimited JSON. In a streamed response of this type, an error is sent as the last line, for

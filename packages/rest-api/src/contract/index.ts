@@ -1,8 +1,14 @@
-export { formatTime, jsonString, parseTime, pinTypeOf } from '@cluster/interface'
-export type { Access } from './access.ts'
-export { anyJson, type Codec } from './codec.ts'
-export { parseJson } from './json-values.ts'
-export type { Answer, Method, Parameter, PublicRoute as Route } from './route.ts'
-export { TAR_BODY_BYTES_MAX, TAR_PATHS_MAX } from './routes/content.ts'
-export { type AnswerOf, PATH_NAMESPACES, ROUTES, type RouteName, type ValueOf } from './routes.ts'
-export { filterBitsOf } from './status-json.ts'
+export { formatTime, jsonString, PATH_NAMESPACES, parseTime, pinTypeOf } from '@cluster/interface'
+export type { Access, Answer, Method, Parameter, Route } from '@cluster/interface/api'
+export {
+  type AnswerOf,
+  anyJson,
+  type Codec,
+  filterBitsOf,
+  parseJson,
+  ROUTES,
+  type RouteName,
+  TAR_BODY_BYTES_MAX,
+  TAR_PATHS_MAX,
+  type ValueOf,
+} from '@cluster/interface/api'

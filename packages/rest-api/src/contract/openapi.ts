@@ -1,17 +1,22 @@
-import { PIN_TYPE_NAMES } from '@cluster/interface'
+import { PATH_NAMESPACES, PIN_TYPE_NAMES } from '@cluster/interface'
+import type { Components, JsonSchema as Json, Parameter, Route } from '@cluster/interface/api'
+import {
+  backupLine,
+  CONSISTENT,
+  PIN_OPTIONS,
+  PIN_TYPE_FILTER,
+  ROUTES,
+  SELECTION,
+  STATUS_FILTER,
+  STATUS_FILTER_NAMES,
+  s,
+} from '@cluster/interface/api'
 import * as z from 'zod'
 import { AGE_HEADERS } from './age-headers.ts'
-import { ZOD } from './body-schema.ts'
+import { ZOD } from './body-zod.ts'
 import { BULK_LINE } from './bulk-json.ts'
-import type { Components, JsonSchema as Json } from './codec.ts'
 import { UPLOAD_TYPE } from './content-types.ts'
 import { inBandError, NDJSON } from './in-band-error.ts'
-import { CONSISTENT, PIN_OPTIONS, PIN_TYPE_FILTER, SELECTION, STATUS_FILTER } from './parameters.ts'
-import type { Parameter, Route } from './route.ts'
-import { backupLine } from './routes/history.ts'
-import { PATH_NAMESPACES, ROUTES } from './routes.ts'
-import * as s from './schema.ts'
-import { STATUS_FILTER_NAMES } from './status-json.ts'
 
 const reference = (name: string): Json => ({ $ref: `#/components/schemas/${name}` })
 const json = (schema: Json): Json => ({ content: { 'application/json': { schema } } })

@@ -4,8 +4,8 @@
  */
 
 import type { UploadPart } from '@cluster/interface'
+import { addedOutput } from '@cluster/interface/api'
 import { cidToBytes } from '@cluster/interface/forms'
-import { addedOutput } from './routes/content.ts'
 
 export const HEADER_BYTES = 5
 

@@ -1,6 +1,6 @@
 import { type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
+import type { Access } from '@cluster/interface/api'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import type { Access } from '../contract/access.ts'
 import type { Credentials, Users } from './authentication.ts'
 import {
   Authorization,
@@ -10,7 +10,6 @@ import {
   responseOf,
   type Verdict,
 } from './authorization.ts'
-import type { CompleteApi } from './complete-api.ts'
 import type { RestApiConfig } from './config.ts'
 import { createCors, UPLOAD_CORS } from './cors.ts'
 import { isCrossSiteWrite, isGatewayPage } from './csrf.ts'
@@ -18,6 +17,7 @@ import { errorStatus, isUnexpected } from './error-status.ts'
 import { disableBodyParsing } from './raw-bodies.ts'
 import { ERROR_CODE } from './raw-response.ts'
 import { setRequestInfo } from './request-info.ts'
+import { gatewayOf, type ServedCluster } from './served-cluster.ts'
 import { parseTarget, type Target } from './url.ts'
 
 declare module 'fastify' {
@@ -51,7 +51,7 @@ export type RequestConfig = Pick<
 >
 
 export interface ScopeDeps {
-  readonly api: CompleteApi
+  readonly cluster: ServedCluster
   /** Returns the current settings. It is called for each request, so that configuration changes apply immediately. */
   readonly config: () => RequestConfig
   /** Registers a listener for changes of `config`. */
@@ -97,9 +97,9 @@ export const sendNothing = (reply: FastifyReply, status = 204): FastifyReply =>
   reply.code(status).type('application/json').send()
 
 /** The CORS rules and fixed headers derived from one configuration. */
-const rulesOf = (config: RequestConfig, { api }: ScopeDeps) => ({
+const rulesOf = (config: RequestConfig, { cluster }: ScopeDeps) => ({
   config,
-  cors: createCors(config, (origin) => isGatewayPage(origin, api.gateway())),
+  cors: createCors(config, (origin) => isGatewayPage(origin, gatewayOf(cluster))),
   fixed: Object.entries(config.headers).map(([name, values]): [string, unknown] =>
     values.length === 1 ? [name, values[0]] : [name, values],
   ),

@@ -10,7 +10,7 @@ import {
   type Logger,
   SCOPES,
 } from '@cluster/interface'
-import { ACCOUNT_HEADER, type Access, missingScope } from '../contract/access.ts'
+import { ACCOUNT_HEADER, type Access, missingScope } from '@cluster/interface/api'
 import { type AnonymousPolicy, andThen, anonymousError } from './anonymous.ts'
 import {
   type Authentication,
@@ -25,12 +25,12 @@ import {
   type Users,
 } from './authentication.ts'
 import { sharedCatchUp } from './catch-up.ts'
-import { type CompleteApi, refuseUploadToken } from './complete-api.ts'
 import { isCrossSite } from './csrf.ts'
 import { errorStatus } from './error-status.ts'
 import { LoginGuard } from './login-guard.ts'
 import { OpenStreams } from './open-streams.ts'
 import { ERROR_CODE } from './raw-response.ts'
+import { accountsOf, notImplemented, type ServedCluster } from './served-cluster.ts'
 
 /** Who makes a request that is allowed. */
 export interface Caller {
@@ -61,7 +61,7 @@ export function requireAccess(route: string, { access }: { readonly access?: Acc
 }
 
 export interface AuthorizationDeps extends AnonymousPolicy {
-  readonly api: CompleteApi
+  readonly cluster: ServedCluster
   /** With users of its own, an API requires credentials from everyone. */
   readonly users: () => Users
   readonly fallbackUsers?: (() => Users) | undefined
@@ -103,7 +103,6 @@ const mayBeForged = (req: IncomingMessage): boolean =>
 export class Authorization {
   readonly credentials: Credentials
   readonly #deps: AuthorizationDeps
-  readonly #api: CompleteApi
   readonly #authentication: Authentication
   readonly #logins: LoginGuard
   readonly #streams: OpenStreams
@@ -113,16 +112,15 @@ export class Authorization {
   #stopWatching: (() => void) | undefined
 
   constructor(deps: AuthorizationDeps) {
-    const { api, users, fallbackUsers, clock, logger } = deps
-    const authentication = createAuthentication(users, clock, () => api.accountsIfAny, fallbackUsers)
+    const { users, fallbackUsers, clock, logger } = deps
+    const authentication = createAuthentication(users, clock, () => this.#accounts, fallbackUsers)
     const streams = new OpenStreams(clock, (raw) => authentication.identify(raw).ok)
     setMaxListeners(0, this.#anonymous.signal)
     this.#deps = deps
-    this.#api = api
     this.#authentication = authentication
     this.#logins = new LoginGuard(clock, logger)
     this.#streams = streams
-    this.#catchUp = sharedCatchUp(clock, async () => api.accountsIfAny?.catchUp({ signal: this.#closed.signal }))
+    this.#catchUp = sharedCatchUp(clock, async () => this.#accounts?.catchUp({ signal: this.#closed.signal }))
     this.credentials = {
       ...authentication,
       logout: (request) => {
@@ -131,6 +129,10 @@ export class Authorization {
         return cookie
       },
     }
+  }
+
+  get #accounts() {
+    return accountsOf(this.#deps.cluster)
   }
 
   close(): void {
@@ -148,8 +150,8 @@ export class Authorization {
     if (route.access === 'open') return { ok: true, user: undefined }
     // Every web page can call this route and read the response, so it must not even test a password or a cookie.
     if (route.access === 'upload' && !hasBearerAccessToken(res.req)) return UPLOAD_TOKEN_NEEDED
-    // Not in the constructor: a program may start its servers before the cluster behind `api` exists.
-    this.#stopWatching ??= this.#api.accountsIfAny?.onChange(() => this.#accountsChanged())
+    // Not in the constructor: a program may start its servers before the cluster exists.
+    this.#stopWatching ??= this.#accounts?.onChange(() => this.#accountsChanged())
     if (this.#authentication.requiresCredentials()) return this.#authenticate(res, route)
     const error = anonymousError(res.req, this.#deps, Boolean(this.#deps.fallbackUsers?.()))
     return andThen(error instanceof Promise ? error.catch((err: unknown) => err) : error, (known) => {
@@ -175,7 +177,7 @@ export class Authorization {
   }
 
   #accountsChanged(): void {
-    if (this.#api.accountsIfAny?.requiresCredentials) {
+    if (this.#accounts?.requiresCredentials) {
       this.#streams.closeAnonymous()
       this.#anonymous.abort(denied('this peer now requires credentials'))
     }
@@ -193,8 +195,7 @@ export class Authorization {
     const identity = this.#identify(res.req)
     const account = selectedAccount(res.req) ?? ADMIN_ACCOUNT
     try {
-      if (identity.ok && isAdministrator(identity) && account !== ADMIN_ACCOUNT)
-        await this.#api.accountsIfAny?.get(account)
+      if (identity.ok && isAdministrator(identity) && account !== ADMIN_ACCOUNT) await this.#accounts?.get(account)
       if (identity.ok && identity.token && !isAdministrator(identity)) await this.#admit(res, identity.token.account)
     } catch (err) {
       return { ...refusalOf(err), user: identity.user }
@@ -205,13 +206,12 @@ export class Authorization {
 
   /** Waits until the account's rate allows the request. Throws RATE_LIMITED. */
   async #admit(res: ServerResponse, account: string): Promise<void> {
-    const accounts = this.#api.accountsIfAny
-    if (accounts?.admit === undefined || res.destroyed) return accounts?.throttle(account)
     const disconnected = new AbortController()
     const abort = () => disconnected.abort()
+    if (res.destroyed) abort()
     res.once('close', abort)
     try {
-      await accounts.admit(account, { signal: disconnected.signal })
+      await this.#accounts?.admit(account, { signal: disconnected.signal })
     } finally {
       res.off('close', abort)
     }
@@ -221,7 +221,7 @@ export class Authorization {
     if (!identity.ok) return identity
     const { user, token } = identity
     if (token?.maxBytes === undefined) {
-      if (token !== undefined) this.#api.accountsIfAny?.recordUse?.(token.id)
+      if (token !== undefined) this.#accounts?.recordUse(token.id)
       if (route.access === 'upload') return { ...UPLOAD_TOKEN_NEEDED, user }
     }
     try {
@@ -230,7 +230,7 @@ export class Authorization {
       const view = this.#viewFor(token, selectedAccount(res.req), route)
       // Anonymous requests are tracked too, since a reload may add the first user.
       this.#streams.add(res, user === undefined)
-      const isProvisional = user === undefined && this.#api.accountsIfAny?.isCaughtUp === false
+      const isProvisional = user === undefined && this.#accounts?.isCaughtUp === false
       return { ok: true, user, token, view, revoked: isProvisional ? this.#anonymous.signal : identity.revoked }
     } catch (err) {
       return { ...refusalOf(err), user }
@@ -239,20 +239,23 @@ export class Authorization {
 
   /** Returns undefined if the request acts on the whole cluster. Throws if it is not allowed. */
   #viewFor(token: AccessToken | undefined, selected: string | undefined, route: RouteAccess): AccountView | undefined {
+    const { cluster } = this.#deps
     if (token === undefined || isAdministrator({ token })) {
       if (selected === undefined || route.managesAccounts) return undefined
-      if (route.access !== 'admin') return this.#api.viewOf(selected, SCOPES)
+      if (route.access !== 'admin') return cluster.viewOf?.(selected, SCOPES) ?? notImplemented('viewOf')
       throw denied(
         `this request concerns the whole cluster, not the account ${JSON.stringify(selected)}: select no account`,
       )
     }
     if (selected !== undefined && selected !== token.account)
       throw denied('only administrators can act in another account')
-    if (token.maxBytes !== undefined)
-      return route.access === 'upload' ? this.#api.uploadViewOf(token) : refuseUploadToken()
+    if (token.maxBytes !== undefined) {
+      if (route.access !== 'upload') throw denied('an upload token only allows POST /upload')
+      return cluster.uploadViewOf?.(token) ?? notImplemented('uploadViewOf')
+    }
     const scope = missingScope(route.access, token.scopes)
     if (scope !== undefined) throw new ClusterError('SCOPE_MISSING', { scope })
-    return this.#api.viewOf(token.account, token.scopes)
+    return cluster.viewOf?.(token.account, token.scopes) ?? notImplemented('viewOf')
   }
 }
 

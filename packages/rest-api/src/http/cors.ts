@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { ACCOUNT_HEADER } from '../contract/access.ts'
+import { ACCOUNT_HEADER } from '@cluster/interface/api'
 import type { RestApiConfig } from './config.ts'
 import { ERROR_CODE } from './raw-response.ts'
 

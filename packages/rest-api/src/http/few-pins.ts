@@ -1,5 +1,5 @@
+import type { Operations } from '@cluster/interface'
 import { type AbortOptions, type CidText, type Pin, type PinCriteria, PinType } from '@cluster/interface'
-import type { CompleteApi } from './complete-api.ts'
 
 /** For more pins than this, one status request per pin may take longer than a listing from every peer. */
 const FEW = 200
@@ -9,7 +9,7 @@ const FEW = 200
  * undefined, and the caller should filter the statuses of all pins.
  */
 export async function fewPins(
-  api: Pick<CompleteApi, 'pins'>,
+  api: Pick<Operations, 'pins'>,
   criteria: PinCriteria,
   { signal }: AbortOptions,
   matches: (pin: Pin) => boolean = () => true,

@@ -1,5 +1,5 @@
 import { ClusterError } from '@cluster/interface'
-import type { Parameter } from '../contract/route.ts'
+import type { Parameter } from '@cluster/interface/api'
 import { requireBoolean } from './booleans.ts'
 import { entriesOfBody, givenTwice, metadataNameOf, type Names, nameOf, namesOf, normalize } from './parameter-names.ts'
 import { bareNames, droppedNames, parseQuery, type Query } from './query.ts'

@@ -1,5 +1,5 @@
 import { ClusterError, isObject } from '@cluster/interface'
-import { DRY_RUN, PIN_OPTIONS } from '../contract/parameters.ts'
+import { DRY_RUN, PIN_OPTIONS } from '@cluster/interface/api'
 import { parseBooleanText } from './booleans.ts'
 import { copyOf, parseQuery, type Query, repeatedNames } from './query.ts'
 

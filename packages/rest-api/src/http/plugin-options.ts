@@ -1,14 +1,16 @@
-import type { Clock, ClusterApi, Logger } from '@cluster/interface'
+import type { Clock, Logger } from '@cluster/interface'
+import { withRefusals } from '@cluster/interface/api'
 import { systemClock } from '@cluster/runtime'
 import type { FastifyBaseLogger, FastifyInstance } from 'fastify'
 import type { RequestConfig } from './api-scope.ts'
 import type { Users } from './authentication.ts'
-import { CompleteApi } from './complete-api.ts'
 import { restApiConfig } from './config.ts'
+import type { ServedCluster } from './served-cluster.ts'
 
 /** Options of the fastify plugins, in addition to fastify's own `prefix`. */
 export interface ApiOptions {
-  readonly cluster: ClusterApi
+  /** A request for an operation that it lacks gets status 501. */
+  readonly cluster: ServedCluster
   /**
    * Settings for users, headers and CORS, with the same keys as in service.json and durations in milliseconds. If you
    * pass a function, it is called for each request, so the settings can change at run time.
@@ -53,7 +55,8 @@ const configGetterOf = ({ config }: ApiOptions): (() => RequestConfig) => {
 }
 
 export const withDefaults = (app: FastifyInstance, options: ApiOptions) => ({
-  api: new CompleteApi(options.cluster),
+  cluster: options.cluster,
+  api: withRefusals(options.cluster),
   config: configGetterOf(options),
   onConfigChange: options.onConfigChange,
   logger: options.logger ?? loggerOf(app.log),

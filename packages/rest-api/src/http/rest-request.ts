@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { type AccessToken, type AccountView, type ChangeOptions, type Clock, ClusterError } from '@cluster/interface'
+import { GROUP } from '@cluster/interface/api'
 import type { FastifyReply } from 'fastify'
-import { GROUP } from '../contract/routes/history.ts'
 import type { Caller } from './authorization.ts'
 import { BodyChunks } from './body-chunks.ts'
 import type { ListParameters } from './list-parameters.ts'

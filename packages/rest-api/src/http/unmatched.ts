@@ -1,5 +1,6 @@
-import type { Route } from '../contract/route.ts'
-import { PATH_NAMESPACES, ROUTES } from '../contract/routes.ts'
+import { PATH_NAMESPACES } from '@cluster/interface'
+import type { Route } from '@cluster/interface/api'
+import { ROUTES } from '@cluster/interface/api'
 
 const patternOf = (path: string): RegExp =>
   new RegExp(

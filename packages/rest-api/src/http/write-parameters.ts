@@ -1,6 +1,6 @@
 import { ClusterError } from '@cluster/interface'
-import { DRY_RUN, LOCAL } from '../contract/parameters.ts'
-import type { Parameter } from '../contract/route.ts'
+import type { Parameter } from '@cluster/interface/api'
+import { DRY_RUN, LOCAL } from '@cluster/interface/api'
 import { requireBoolean } from './booleans.ts'
 import { entriesOfBody, type Names, nameOf, namesOf, withCanonicalNames } from './parameter-names.ts'
 import { bareNames, copyOf, droppedNames, type Query } from './query.ts'

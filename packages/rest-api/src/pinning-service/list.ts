@@ -1,5 +1,5 @@
+import type { Operations } from '@cluster/interface'
 import { type AbortOptions, type Clock, type GlobalPinInfo, millisOf } from '@cluster/interface'
-import type { CompleteApi } from '../http/complete-api.ts'
 import { fewPins } from '../http/few-pins.ts'
 import type { Filter } from './filter.ts'
 import { ALLOCATED, type PinStatus, pinStatusOf, SECOND } from './pin-status.ts'
@@ -47,7 +47,7 @@ class Newest {
 }
 
 async function* statusesOf(
-  api: CompleteApi,
+  api: Operations,
   filter: Filter,
   options: AbortOptions,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
@@ -72,7 +72,7 @@ interface Page {
  * this waits for its end, and then lists the pins up to that end.
  */
 export async function listPins(
-  { api, clock }: { readonly api: CompleteApi; readonly clock: Clock },
+  { api, clock }: { readonly api: Operations; readonly clock: Clock },
   filter: Filter,
   options: AbortOptions,
 ): Promise<Page> {
@@ -87,7 +87,7 @@ export async function listPins(
   return scan(api, { ...filter, matches: (pin) => (pin.created ?? 0n) < end && filter.matches(pin) }, options)
 }
 
-async function scan(api: CompleteApi, filter: Filter, options: AbortOptions): Promise<Page> {
+async function scan(api: Operations, filter: Filter, options: AbortOptions): Promise<Page> {
   const newest = new Newest(filter.limit)
   for await (const infos of statusesOf(api, filter, options)) {
     for (const info of infos) {

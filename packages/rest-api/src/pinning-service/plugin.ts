@@ -1,6 +1,6 @@
 import { jsonString } from '@cluster/interface'
+import type { Access } from '@cluster/interface/api'
 import type { FastifyPluginAsync } from 'fastify'
-import type { Access } from '../contract/access.ts'
 import { prepareScope, sendJson, sendNothing } from '../http/api-scope.ts'
 import type { ListParameters } from '../http/list-parameters.ts'
 import { type ApiOptions, withDefaults } from '../http/plugin-options.ts'
@@ -54,7 +54,6 @@ export const pinningService: FastifyPluginAsync<ApiOptions> = async (app, option
   const table = routeTable(routes)
   const { tokenFor, areAccountsEnabled } = prepareScope(app, {
     ...others,
-    api,
     clock,
     errorBody: (status, message, reply): string => {
       const { clusterCaller: caller } = reply.request
@@ -80,7 +79,7 @@ export const pinningService: FastifyPluginAsync<ApiOptions> = async (app, option
         const { view } = request
         const { status, text } = await (view && inAccount
           ? inAccount(request, view.requests)
-          : handler(request, api.within(view), clock))
+          : handler(request, view ?? api, clock))
         return text === '' ? sendNothing(reply, status) : sendJson(reply, status, `${text}\n`)
       },
     })

@@ -1,3 +1,4 @@
+import type { Operations } from '@cluster/interface'
 import {
   type ChangeOptions,
   type Clock,
@@ -11,8 +12,7 @@ import {
   successorOf,
   withoutSearchMark,
 } from '@cluster/interface'
-import { asObject, asStrings } from '../contract/json-values.ts'
-import type { CompleteApi } from '../http/complete-api.ts'
+import { asObject, asStrings } from '@cluster/interface/api'
 import { parseCidText } from '../http/ids.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { delegatesAmong } from './delegates.ts'
@@ -27,7 +27,7 @@ export interface ServiceResponse {
   readonly text: string
 }
 
-export type Handler = (request: RestRequest, api: CompleteApi, clock: Clock) => Promise<ServiceResponse>
+export type Handler = (request: RestRequest, api: Operations, clock: Clock) => Promise<ServiceResponse>
 
 const cidOf = ({ params }: RestRequest): string => {
   try {
@@ -54,7 +54,7 @@ export const serviceError = (reason: string): string => `{"error":{"reason":${js
 const notFound = serviceError('pin not found')
 
 /** The delegates of a new pin: the IPFS addresses of its allocated peers. */
-const delegatesOf = (api: CompleteApi, { allocations }: Pin): readonly MultiaddrText[] => {
+const delegatesOf = (api: Operations, { allocations }: Pin): readonly MultiaddrText[] => {
   const addresses = api
     .metrics('ping')
     .filter(({ peer }) => allocations.length === 0 || allocations.includes(peer))
@@ -75,7 +75,7 @@ const addressesIn = (ping: string): readonly string[] => {
  * Builds the response to an accepted pin request. A new pin is always reported as `queued`
  * (docs/internals/go/pinning-service.md#requests).
  */
-const accepted = (api: CompleteApi, pin: Pin): ServiceResponse => ({
+const accepted = (api: Operations, pin: Pin): ServiceResponse => ({
   status: 202,
   text: encodePinStatus({
     status: 'queued',

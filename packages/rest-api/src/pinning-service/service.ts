@@ -1,14 +1,15 @@
-import type { Clock, ClusterApi, Logger, Tracing } from '@cluster/interface'
+import type { Clock, Logger, Tracing } from '@cluster/interface'
 import { silentLogger, systemClock } from '@cluster/runtime'
 import { httpSettingsOf, type RestApiConfig, restApiConfig } from '../http/config.ts'
 import { type ApiServer, configurable } from '../http/configurable.ts'
 import { createFastifyHandler, type RequestRecord } from '../http/fastify-handler.ts'
 import { createHttpService } from '../http/http-service.ts'
 import type { ApiOptions } from '../http/plugin-options.ts'
+import type { ServedCluster } from '../http/served-cluster.ts'
 import { pinningService } from './plugin.ts'
 
 export interface PinningServiceDeps {
-  readonly api: ClusterApi
+  readonly api: ServedCluster
   /** Default: nothing is logged. */
   readonly logger?: Logger
   readonly clock?: Clock

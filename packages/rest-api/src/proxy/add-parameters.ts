@@ -1,4 +1,4 @@
-import { ADD_OPTIONS, PIN_OPTIONS } from '../contract/parameters.ts'
+import { ADD_OPTIONS, PIN_OPTIONS } from '@cluster/interface/api'
 import type { Query } from '../http/query.ts'
 import type { Parameters } from './parameters.ts'
 

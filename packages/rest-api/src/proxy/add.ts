@@ -124,8 +124,7 @@ export const add = async (exchange: Exchange, deps: ImportSettingsDeps): Promise
   const request = new RestRequest(res, clock, { caller: exchange.requester })
   const boundary = withErrorPrefix('error reading request: ', () => boundaryOf(request.header('content-type')))
   const query = toClusterQuery(parameters, await importDefaultsOf(exchange, deps))
-  const knownPeers = () => deps.api.knownPeers()
-  const parsed = withErrorPrefix('error parsing options:', () => parseAddOptions(query, clock, knownPeers))
+  const parsed = withErrorPrefix('error parsing options:', () => parseAddOptions(query, clock, deps.knownPeers))
   const adder = multipartAdder(addsOf(parameters, deps), boundary)
   await respondToAdd({ clock, responder: formatOf(exchange) }, { request, res, add: adder, parsed })
 }

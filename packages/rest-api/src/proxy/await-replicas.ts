@@ -1,6 +1,6 @@
+import type { Operations } from '@cluster/interface'
 import { type Clock, ClusterError, type Pin, replicasIn, replicationOf } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
-import type { CompleteApi } from '../http/complete-api.ts'
 
 /** How long a pin may take to reach a peer and leave its queue. Once it runs, the peer's `pin_timeout` applies. */
 const START_TIMEOUT_MS = 300_000
@@ -28,7 +28,7 @@ interface WaitOptions {
  */
 export async function awaitReplicas(
   pin: Pin,
-  { api, clock }: { readonly api: CompleteApi; readonly clock: Clock },
+  { api, clock }: { readonly api: Operations; readonly clock: Clock },
   signal: AbortSignal,
   { copies = 1, start = clock.monotonic(), maxMs = Number.POSITIVE_INFINITY, onPending, isExempt }: WaitOptions = {},
 ): Promise<void> {

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import type { Operations } from '@cluster/interface'
 import {
   type ChangeOptions,
   type CidText,
@@ -9,7 +10,7 @@ import {
   isClusterError,
 } from '@cluster/interface'
 import { mapInParallel } from '@cluster/runtime/parallel'
-import type { CompleteApi } from '../http/complete-api.ts'
+import type { KnownPeers } from '../http/peer-parameters.ts'
 import { awaitReplicas } from './await-replicas.ts'
 import { cidWriter } from './cid-base.ts'
 import type { Exchange } from './exchange.ts'
@@ -19,7 +20,8 @@ import { replacePin } from './pin-update.ts'
 import { pipedArguments } from './piped-arguments.ts'
 
 export interface CommandDeps {
-  readonly api: CompleteApi
+  readonly api: Operations
+  readonly knownPeers: KnownPeers
   readonly clock: Clock
   /** Options for all calls to the cluster: the requester, and a signal for the client's timeout. */
   readonly limit: ChangeOptions

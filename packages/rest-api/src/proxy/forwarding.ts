@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { ACCOUNT_HEADER } from '../contract/access.ts'
+import { ACCOUNT_HEADER } from '@cluster/interface/api'
 import { userOf } from '../http/request-info.ts'
 
 /** Hop-by-hop headers, which must not be forwarded (RFC 9110, section 7.6.1). */

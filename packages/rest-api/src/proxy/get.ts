@@ -29,7 +29,7 @@ export async function get(exchange: Exchange, deps: ImportSettingsDeps): Promise
   const [arg] = await pathArguments(exchange, deps.clock, 1)
   const path = parseArgument(arg)
   const signal = readSignal(exchange, deps)
-  const dag = await deps.api.dagAs('tar', path, { signal })
+  const dag = await deps.api.dagAt(path, { signal })
   const chunks = isTar ? dag.tar({ name: dag.name }) : dag.file?.read()
   if (chunks === undefined) throw new ClusterError('IPFS_FAILED', { why: `${path} is not a file: add --archive` })
   await sendOutput(exchange, deps, signal, {

@@ -1,18 +1,18 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { ClusterApi } from '@cluster/interface'
+import type { Operations } from '@cluster/interface'
 import { ClusterError, isClusterError } from '@cluster/interface'
+import type { Access } from '@cluster/interface/api'
 import type { Endpoint } from '../client/host.ts'
-import type { Access } from '../contract/access.ts'
 import { type Refusal, refusalOf, type Users } from '../http/authentication.ts'
 import { Authorization, type Caller, requireAccess, responseOf } from '../http/authorization.ts'
 import { parseKuboBoolean } from '../http/booleans.ts'
-import type { CompleteApi } from '../http/complete-api.ts'
 import { hidesItsPage, isCrossSite, isGatewayPage } from '../http/csrf.ts'
 import { isUnexpected } from '../http/error-status.ts'
 import type { HttpServiceDeps } from '../http/http-service.ts'
 import { type Names, namesOf } from '../http/parameter-names.ts'
 import { decodePercent, parseQuery } from '../http/query.ts'
 import { setRequestInfo } from '../http/request-info.ts'
+import { gatewayOf, knownPeersOf, type ServedCluster } from '../http/served-cluster.ts'
 import { cleanedTarget } from '../http/url.ts'
 import { add } from './add.ts'
 import { ADD_PARAMETERS, ADD_SHORT_NAMES } from './add-parameters.ts'
@@ -186,7 +186,7 @@ export interface ProxyHandler {
 
 /** `endpoint` is the address of the daemon's RPC. Undefined if there is no daemon. */
 export const createProxyHandler = (
-  deps: Omit<IpfsProxyDeps, 'api'> & { readonly api: CompleteApi },
+  deps: Omit<IpfsProxyDeps, 'api'> & { readonly api: Operations; readonly cluster: ServedCluster },
   config: IpfsProxyConfig,
   endpoint: Endpoint | undefined,
 ): ProxyHandler => {
@@ -210,7 +210,7 @@ export const createProxyHandler = (
   })
 
   const respond = async (req: IncomingMessage, res: ServerResponse, match: Match, caller: Caller): Promise<void> => {
-    const api = deps.api.within(caller.view)
+    const api = caller.view ?? deps.api
     const own = ['Server', `ipfs-cluster/ipfsproxy/${api.version()}`]
     const daemonHeaders = await extracted.for(req, match.path)
     const exchange = new Exchange(res, match, [...daemonHeaders, ...own])
@@ -228,6 +228,7 @@ export const createProxyHandler = (
       if (!RAW.has(match.run)) checkEncoding(exchange.parameters)
       await match.run(exchange, {
         api,
+        knownPeers: knownPeersOf(deps.cluster, caller.view),
         clock,
         logger,
         node,
@@ -249,7 +250,7 @@ export const createProxyHandler = (
     const found = clean === undefined ? matchOf(req, target) : undefined
     // Many daemons allow every origin, which must not extend to the pages that users publish.
     const { origin } = req.headers
-    const isFromGateway = origin !== undefined && isGatewayPage(origin, deps.api.gateway())
+    const isFromGateway = origin !== undefined && isGatewayPage(origin, gatewayOf(deps.cluster))
     const admission = endpoint === undefined && !isFromGateway ? admissionOf(req, deps.cors?.()) : undefined
     // A preflight has no credentials. A refusal has the headers too, so that a web app can read its cause.
     if (admission?.isPreflight) return void res.writeHead(204, admission.headers).end()
@@ -286,7 +287,7 @@ export const createProxyHandler = (
 }
 
 export interface IpfsProxyDeps extends HttpServiceDeps {
-  readonly api: ClusterApi
+  readonly api: ServedCluster
   /** The administrators' passwords by username. The peer's own user needs none, unless `accounts.requiresCredentials`. */
   readonly users?: (() => Users) | undefined
   /** Serves other machines and other users without credentials too. */

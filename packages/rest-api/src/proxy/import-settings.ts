@@ -1,5 +1,5 @@
 import { errorText, isClusterError, type Logger } from '@cluster/interface'
-import { asObject } from '../contract/json-values.ts'
+import { asObject } from '@cluster/interface/api'
 import type { Query } from '../http/query.ts'
 import type { Exchange } from './exchange.ts'
 import { askDaemon, textOf } from './pass-through.ts'

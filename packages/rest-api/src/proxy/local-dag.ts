@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { type CidText, jsonLines } from '@cluster/interface'
-import { asObject, parseJson } from '../contract/json-values.ts'
+import { asObject, parseJson } from '@cluster/interface/api'
 import type { IpfsNode } from './ipfs-node.ts'
 import { askDaemon, textOf } from './pass-through.ts'
 

@@ -1,8 +1,8 @@
+import type { Operations } from '@cluster/interface'
 import { ClusterError, type ContentDag, type ContentEntry, jsonString } from '@cluster/interface'
 import * as dagPb from '@ipld/dag-pb'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
-import type { CompleteApi } from '../http/complete-api.ts'
 import { cidWriter } from './cid-base.ts'
 import type { Exchange } from './exchange.ts'
 import type { ImportSettingsDeps } from './import-settings.ts'
@@ -51,14 +51,14 @@ function partsOf(dag: ContentDag): ContentEntry[] {
   return Links.map(({ Hash }, i) => ({ name: '', cid: Hash.toString(), size: sizes[i] ?? 0n, isFolder: false }))
 }
 
-async function open(api: CompleteApi, arg: string, signal: AbortSignal): Promise<ContentDag> {
-  const dag = await api.dagAs('a listing', parseArgument(arg), { signal })
+async function open(api: Operations, arg: string, signal: AbortSignal): Promise<ContentDag> {
+  const dag = await api.dagAt(parseArgument(arg), { signal })
   if (dag.file === undefined && codecOf(dag.cid) !== dagPb.code)
     throw new ClusterError('IPFS_FAILED', { why: `${arg} is not a UnixFS file or directory` })
   return dag
 }
 
-async function* entriesOf(api: CompleteApi, arg: string, signal: AbortSignal): AsyncIterable<readonly ContentEntry[]> {
+async function* entriesOf(api: Operations, arg: string, signal: AbortSignal): AsyncIterable<readonly ContentEntry[]> {
   const dag = await open(api, arg, signal)
   if (dag.file === undefined) yield* api.entriesAt(parseArgument(arg), { signal })
   else yield partsOf(dag)

@@ -1,5 +1,5 @@
+import type { Operations } from '@cluster/interface'
 import { type Clock, ClusterError, isClusterError, jsonString, type Pin, PinType } from '@cluster/interface'
-import type { CompleteApi } from '../http/complete-api.ts'
 import { parseCidText } from '../http/ids.ts'
 import { endWithTrailers, startStream } from '../http/list-format.ts'
 import { ListParameters } from '../http/list-parameters.ts'
@@ -117,7 +117,7 @@ const pinOfArgument = async (arg: string, { hasType }: Listing, { api, limit }: 
 }
 
 /** Returns the CID for an argument of `pin/ls`. Paths are resolved; a bare CID needs no lookup. */
-const cidOf = async (arg: string, api: CompleteApi, limit: CommandDeps['limit']): Promise<string> => {
+const cidOf = async (arg: string, api: Operations, limit: CommandDeps['limit']): Promise<string> => {
   try {
     return parseCidText(arg)
   } catch (err) {

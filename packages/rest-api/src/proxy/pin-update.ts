@@ -1,3 +1,4 @@
+import type { Operations } from '@cluster/interface'
 import {
   type AbortOptions,
   type ChangeOptions,
@@ -8,7 +9,6 @@ import {
   replicationStatusOf,
 } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
-import type { CompleteApi } from '../http/complete-api.ts'
 
 /** Initial and maximum interval for polling the new pin, with exponential backoff. */
 const POLL_MIN_MS = 50
@@ -20,7 +20,7 @@ const POLL_MAX_MS = 1_000
 const SETTLED_AFTER_MS = 3_000
 
 interface Deps {
-  readonly api: Pick<CompleteApi, 'pinPath' | 'unpin' | 'status'>
+  readonly api: Pick<Operations, 'pinPath' | 'unpin' | 'status'>
   readonly clock: Clock
 }
 

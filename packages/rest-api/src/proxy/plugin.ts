@@ -16,11 +16,11 @@ export interface IpfsProxyPluginOptions
 
 /** The IPFS proxy as a fastify plugin. It handles all requests under its prefix. */
 export const ipfsProxy: FastifyPluginAsync<IpfsProxyPluginOptions> = async (app, options) => {
-  const { api, clock, logger } = withDefaults(app, { ...options, config: {} })
+  const { cluster, api, clock, logger } = withDefaults(app, { ...options, config: {} })
   const config = { ...defaultIpfsProxyConfig, ...options.config }
   const endpoint = options.daemon === false ? undefined : endpointOf(config)
   const { users, cors, allowAnonymous } = options
-  const handler = createProxyHandler({ api, clock, logger, users, cors, allowAnonymous }, config, endpoint)
+  const handler = createProxyHandler({ cluster, api, clock, logger, users, cors, allowAnonymous }, config, endpoint)
   app.addHook('onClose', async () => handler.close())
   disableBodyParsing(app)
   app.all('/*', (request, reply) => {

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { ClusterError, jsonLines, jsonString, type Pin, pinOf } from '@cluster/interface'
+import { asObject, asString, parseJson } from '@cluster/interface/api'
 import { uploadFormat } from '../add/upload-format.ts'
-import { asObject, asString, parseJson } from '../contract/json-values.ts'
 import { parseCidText } from '../http/ids.ts'
 import { parseQuery } from '../http/query.ts'
 import { LineWriter } from '../http/stream.ts'

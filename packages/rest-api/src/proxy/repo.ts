@@ -1,6 +1,6 @@
 import type { GcKey, RepoGc } from '@cluster/interface'
 import { jsonString } from '@cluster/interface'
-import { asObject, asString } from '../contract/json-values.ts'
+import { asObject, asString } from '@cluster/interface/api'
 import { endWithTrailers, startStream } from '../http/list-format.ts'
 import { LineWriter } from '../http/stream.ts'
 import type { Command } from './commands.ts'

@@ -1,3 +1,4 @@
+import type { Operations } from '@cluster/interface'
 import {
   type AccountView,
   ADMIN_ACCOUNT,
@@ -10,14 +11,14 @@ import {
   type RequestApi,
   SCOPES,
 } from '@cluster/interface'
-import { ROUTES } from '../contract/routes.ts'
+import { ROUTES } from '@cluster/interface/api'
 import type { Credentials } from '../http/authentication.ts'
 import { isAdministrator } from '../http/authorization.ts'
-import { type CompleteApi, refuseAccounts } from '../http/complete-api.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { metadataOf } from '../http/pin-options.ts'
 import type { RestRequest } from '../http/rest-request.ts'
-import type { Handlers } from './handler-types.ts'
+import { notImplemented, type ServedCluster } from '../http/served-cluster.ts'
+import type { Adapters } from './adapter-types.ts'
 import { bodyOf } from './json-body.ts'
 import { optionsOf } from './options.ts'
 import { requestedPinOptions } from './requested-pin-options.ts'
@@ -30,18 +31,13 @@ const nameOf = ({ params }: RestRequest): string => params.account ?? ''
 export const writeOf = (request: RestRequest, endsOwnToken: boolean): ChangeOptions =>
   endsOwnToken ? { by: request } : request.write
 
-/** Handlers with which administrators manage accounts. */
-export function accountHandlers(api: CompleteApi) {
+/** Adapters with which administrators manage accounts. */
+export function accountAdapters(api: Operations) {
   const setSuspended = (request: RestRequest, isSuspended: boolean) => {
     const name = nameOf(request)
-    return (
-      api.accounts.setSuspended?.(name, isSuspended, writeOf(request, request.token?.account === name)) ??
-      refuseAccounts()
-    )
+    return api.accounts.setSuspended(name, isSuspended, writeOf(request, request.token?.account === name))
   }
   return {
-    accounts: ({ signal }) => api.accounts.list({ signal }),
-    account: (request) => api.accounts.get(nameOf(request), { signal: request.signal }),
     createAccount: async (request) => {
       const { name, quota = {} } = await bodyOf(ROUTES.createAccount, request)
       const limits = Object.entries(quota).filter(([, limit]) => limit !== null)
@@ -56,12 +52,11 @@ export function accountHandlers(api: CompleteApi) {
       }),
     suspendAccount: (request) => setSuspended(request, true),
     resumeAccount: (request) => setSuspended(request, false),
-    finalizeUpgrade: ({ signal }) => api.accounts.finalizeUpgrade?.({ signal }) ?? refuseAccounts(),
-  } satisfies Partial<Handlers>
+  } satisfies Partial<Adapters>
 }
 
 /** The CID that the `cid` or `path` parameter of a named pin selects. */
-async function targetOf(api: CompleteApi, { cid, path }: { cid?: string; path?: string }, signal: AbortSignal) {
+async function targetOf(api: Operations, { cid, path }: { cid?: string; path?: string }, signal: AbortSignal) {
   if (cid && !path) return { cid: parseCidText(cid), path: undefined }
   if (cid || !path) throw badRequest('a named pin needs either the parameter cid or path')
   const parsed = pathOf('path', path)
@@ -75,14 +70,16 @@ export function pathOf(parameter: string, path: string): string {
   return parseIpfsPath(namespace, rest.join('/'))
 }
 
-/** Handlers for the pin requests of `view`. Without a view, they serve an administrator, who sees all accounts. */
-export function requestHandlers(
-  api: CompleteApi,
+/** Adapters for the pin requests of `view`. Without a view, they serve an administrator, who sees all accounts. */
+export function requestAdapters(
+  cluster: ServedCluster,
+  api: Operations,
   view: AccountView | undefined,
   clock: Clock,
   credentials: Credentials,
 ) {
-  const requestsOf = (account: string): RequestApi => api.viewOf(account, SCOPES).requests
+  const requestsOf = (account: string): RequestApi =>
+    (cluster.viewOf?.(account, SCOPES) ?? notImplemented('viewOf')).requests
   /** Runs `act` in the account that owns the request with the id in the path. */
   const withOwner = async <T>(request: RestRequest, act: (requests: RequestApi, id: string) => Promise<T>) => {
     const { id = '' } = request.params
@@ -122,11 +119,10 @@ export function requestHandlers(
       const requests = view?.requests ?? requestsOf(ADMIN_ACCOUNT)
       if (follow !== undefined) {
         if (target.cid || target.path) throw badRequest('parameter follow takes the path itself: omit cid and path')
-        if (requests.follow === undefined) throw badRequest('this peer cannot follow names')
         return requests.follow(pathOf('follow', follow), { ...options, name }, { keep, ...request.write })
       }
-      const { cid, path } = await targetOf(api, target, request.signal)
+      const { cid, path } = await targetOf(view ?? api, target, request.signal)
       return requests.set({ ...options, name, cid }, { keep, path, ...request.write })
     },
-  } satisfies Partial<Handlers>
+  } satisfies Partial<Adapters>
 }

@@ -1,11 +1,10 @@
 // Selects the response to `GET /content`, as the IPFS path gateway and trustless gateway specifications define it.
 
 import { createHash, randomUUID } from 'node:crypto'
+import type { Operations } from '@cluster/interface'
 import { type CarOptions, ClusterError, type ContentDag, type ContentEntry, type ContentFile } from '@cluster/interface'
+import { ROUTES, TAR_BODY_BYTES_MAX } from '@cluster/interface/api'
 import { CONTENT_TYPES } from '../contract/content-types.ts'
-import { TAR_BODY_BYTES_MAX } from '../contract/routes/content.ts'
-import { ROUTES } from '../contract/routes.ts'
-import type { CompleteApi } from '../http/complete-api.ts'
 import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { pathOf } from './accounts.ts'
@@ -117,37 +116,37 @@ const markedTarDownload = (dag: Archived<'tar'>, paths?: readonly string[]): Dow
   etag: `W/"${randomUUID()}"`,
 })
 
-export async function downloadOf(api: CompleteApi, path: string, request: RestRequest): Promise<Download> {
+export async function downloadOf(api: Operations, path: string, request: RestRequest): Promise<Download> {
   const download = await representationOf(api, path, request)
   return { ...download, name: request.query.get('filename') || download.name }
 }
 
-async function representationOf(api: CompleteApi, path: string, request: RestRequest): Promise<Download> {
+async function representationOf(api: Operations, path: string, request: RestRequest): Promise<Download> {
   const { query, signal } = request
   const accepted = acceptedFormats(request.header('accept'), FORMATS, CONTENT_TYPES)
   const format = oneOf('format', query.get('format'), FORMATS) ?? accepted[0]?.format
   const car = format === 'car' && carOptionsOf(query, accepted.find((one) => one.format === 'car')?.parameters)
   if (format) {
-    const dag = await api.dagAs(format, path, { signal })
+    const dag = await api.dagAt(path, { signal })
     if (car) return carDownload(dag, car)
     if (format === 'raw') return rawDownload(dag)
     return skipsUnreadable(query) ? markedTarDownload(dag) : tarDownload(dag)
   }
-  const file = await api.fileToDownload(path, { signal })
+  const { file } = await api.dagAt(path, { signal })
   if (file) return fileDownload(file)
   throw badRequest(`${path} is not a file: download it with "ipfs-cluster-ctl get", ?format=tar or ?format=car`)
 }
 
-export async function partialTarOf(api: CompleteApi, path: string, request: RestRequest): Promise<Download> {
+export async function partialTarOf(api: Operations, path: string, request: RestRequest): Promise<Download> {
   const { paths } = await bodyOf(ROUTES.tar, request, TAR_BODY_BYTES_MAX)
-  const dag = await api.dagAs('tar', path, { signal: request.signal })
+  const dag = await api.dagAt(path, { signal: request.signal })
   if (skipsUnreadable(request.query)) return { ...markedTarDownload(dag, paths), dagSize: undefined }
   const etag = `W/"${dag.cid}.x-tar.${createHash('sha256').update(JSON.stringify(paths)).digest('base64url')}"`
   return { ...tarDownload({ cid: dag.cid, tar: () => dag.tar({ paths }) }), etag }
 }
 
 export function listingOf(
-  api: CompleteApi,
+  api: Operations,
   path: string,
   { query, signal }: RestRequest,
 ): AsyncIterable<readonly ContentEntry[]> {

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
+import type { Operations } from '@cluster/interface'
 import { type CidText, type Clock, ClusterError, parseTypedTime, type UnixNanos } from '@cluster/interface'
-import { ROUTES } from '../contract/routes.ts'
-import type { CompleteApi } from '../http/complete-api.ts'
+import { ROUTES } from '@cluster/interface/api'
 import { parseCidText } from '../http/ids.ts'
 import { optionsOfJson } from '../http/parameter-names.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
@@ -35,9 +35,7 @@ async function parsePins(pins: readonly { readonly cid: string; readonly name: s
 }
 
 /** Handles `POST /bulk/edit`. */
-export async function* editPins(api: CompleteApi, clock: Clock, request: RestRequest) {
-  // A peer that cannot edit pins refuses here, before the body is read.
-  const apply = api.editPins
+export async function* editPins(api: Operations, clock: Clock, request: RestRequest) {
   const options = { ...optionsOf(ROUTES.editPins, request.query), signal: request.signal, by: request }
   const { cids, names, pins, filter, set } = await bodyOf(ROUTES.editPins, request, BODY_LIMIT)
   if ((filter === undefined) === ((cids ?? names ?? pins) === undefined))
@@ -56,5 +54,5 @@ export async function* editPins(api: CompleteApi, clock: Clock, request: RestReq
     expireAt: set.expire_at === null ? null : timeOf(set.expire_at),
     origins: origins && parsePinOptions(optionsOfJson({ origins }), clock).origins,
   }
-  yield* apply(selection, edit, options)
+  yield* api.editPins(selection, edit, options)
 }

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http'
 import { type Clock, ClusterError, type StateChange } from '@cluster/interface'
-import { stateChange } from '../contract/change-json.ts'
+import { stateChange } from '@cluster/interface/api'
 import { NDJSON } from '../contract/in-band-error.ts'
 import { inBandLine, wantsNdjson } from '../http/list-format.ts'
 import { LineWriter } from '../http/stream.ts'

@@ -1,12 +1,12 @@
+import type { Operations } from '@cluster/interface'
 import { type BulkLine, type Clock, ClusterError, type OperationInfo, type RestoreOptions } from '@cluster/interface'
+import { ROUTES } from '@cluster/interface/api'
 import { mayBeProxied } from '../add/upload-format.ts'
-import { ROUTES } from '../contract/routes.ts'
-import type { CompleteApi } from '../http/complete-api.ts'
 import { parseCidText } from '../http/ids.ts'
 import type { RestRequest } from '../http/rest-request.ts'
+import type { Adapters } from './adapter-types.ts'
 import { bulkLinesOf } from './bulk-body.ts'
 import { editPins } from './edit.ts'
-import type { Handlers } from './handler-types.ts'
 import { withHeldResults } from './held-results.ts'
 import { optionsOf } from './options.ts'
 import { abandonUpload } from './upload-errors.ts'
@@ -17,8 +17,8 @@ const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST'
 const withVisibleUsers = <T extends OperationInfo>({ user }: RestRequest, items: readonly T[]): readonly T[] =>
   user === undefined ? items.map((item) => ({ ...item, user: '' })) : items
 
-/** Handlers for bulk changes, and for the history that can undo them. */
-export function historyHandlers(api: CompleteApi, clock: Clock) {
+/** Adapters for bulk changes, and for the history that can undo them. */
+export function historyAdapters(api: Operations, clock: Clock) {
   async function* upload<T>(request: RestRequest, run: () => AsyncIterable<T>): AsyncGenerator<T> {
     try {
       yield* run()
@@ -52,13 +52,11 @@ export function historyHandlers(api: CompleteApi, clock: Clock) {
     bulk: (request) =>
       upload(request, async function* () {
         const { query, signal, stream, knownPeers } = request
-        // A peer without bulk writes refuses here, before the query is parsed.
-        const { bulk } = api
         const options = { ...optionsOf(ROUTES.bulk, query), signal, by: request }
         const resolve = (path: string) => api.resolve(path, { signal, searches: true })
         const lines = bulkLinesOf(stream, { clock, knownPeers, resolve })
         const end = { type: 'end' as const, changes: 0, failed: 0 }
-        const apply = (input: AsyncIterable<BulkLine>) => bulk(input, options)
+        const apply = (input: AsyncIterable<BulkLine>) => api.bulk(input, options)
         for await (const results of mayBeProxied(request.raw) ? withHeldResults(lines, apply) : apply(lines)) {
           end.changes += results.length
           end.failed += results.filter(({ error }) => error !== '').length
@@ -78,13 +76,8 @@ export function historyHandlers(api: CompleteApi, clock: Clock) {
       const operations = await api.operations(options)
       yield withVisibleUsers(request, operations)
     },
-    undo: (request) => {
-      const { params, query, signal } = request
-      const options = { ...optionsOf(ROUTES.undo, query), signal, by: request }
-      return api.undo(params.operation ?? '', options)
-    },
     editPins: (request) => editPins(api, clock, request),
     purge: (request) => purge(request, request.params.operation ?? ''),
     purgeAll: (request) => purge(request, undefined),
-  } satisfies Partial<Handlers>
+  } satisfies Partial<Adapters>
 }

@@ -1,12 +1,9 @@
 import { ClusterError, isInvitationId } from '@cluster/interface'
-import { ROUTES } from '../contract/routes.ts'
 import { whyStranger } from '../http/anonymous.ts'
 import type { Credentials } from '../http/authentication.ts'
-import type { CompleteApi } from '../http/complete-api.ts'
 import { isCrossSite } from '../http/csrf.ts'
 import type { RestRequest } from '../http/rest-request.ts'
-import type { Handlers } from './handler-types.ts'
-import { optionsOf } from './options.ts'
+import type { Adapters } from './adapter-types.ts'
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
@@ -24,20 +21,19 @@ async function refusalOf({ raw, user, token }: RestRequest, credentials: Credent
   )
 }
 
-export function invitationHandlers(api: CompleteApi, credentials: Credentials) {
+export function invitationAdapters(derived: Pick<Adapters, 'invite' | 'revokeInvitation'>, credentials: Credentials) {
   return {
     invite: async (request) => {
       const why = await refusalOf(request, credentials)
       if (why !== undefined) throw new ClusterError('ACCESS_DENIED', { why })
       request.setHeader('cache-control', 'no-store')
-      return api.invite({ ...optionsOf(ROUTES.invite, request.query), ...request.write })
+      return derived.invite(request)
     },
-    invitations: ({ signal }) => api.invitations({ signal }),
     revokeInvitation: (request) => {
       const { id = '' } = request.params
       // The value is not quoted, since it may be a token.
       if (!isInvitationId(id)) throw badRequest('an invitation ID has 16 hexadecimal digits')
-      return api.revokeInvitation(id, request.write)
+      return derived.revokeInvitation(request)
     },
-  } satisfies Partial<Handlers>
+  } satisfies Partial<Adapters>
 }

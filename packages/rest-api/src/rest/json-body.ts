@@ -1,6 +1,7 @@
 import { ClusterError, errorText } from '@cluster/interface'
+import type { BodySchema } from '@cluster/interface/api'
 import type * as z from 'zod'
-import { type BodySchema, ZOD } from '../contract/body-schema.ts'
+import { ZOD } from '../contract/body-zod.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 
 const BODY_LIMIT = 64 * 1024

@@ -1,5 +1,5 @@
 import { ClusterError, type SizedPin } from '@cluster/interface'
-import { NEWEST, UNKNOWN_SIZES_HEADER } from '../contract/parameters.ts'
+import { NEWEST, UNKNOWN_SIZES_HEADER } from '@cluster/interface/api'
 import type { RestRequest } from '../http/rest-request.ts'
 import { type Selection, skipOf } from './selection.ts'
 import { PAGE_MAX, selectablePin } from './status-pages.ts'

@@ -1,10 +1,10 @@
 import { ClusterError, errorText, type LogLevels } from '@cluster/interface'
-import { ROUTES } from '../contract/routes.ts'
-import type { Handlers } from './handler-types.ts'
+import { ROUTES } from '@cluster/interface/api'
+import type { Adapters } from './adapter-types.ts'
 import { optionsOf } from './options.ts'
 
-/** Handlers for this peer's log levels. */
-export const logLevelHandlers = (levels: LogLevels | undefined): Pick<Handlers, 'logLevels' | 'setLogLevels'> => {
+/** Adapters for this peer's log levels. */
+export const logLevelAdapters = (levels: LogLevels | undefined): Pick<Adapters, 'logLevels' | 'setLogLevels'> => {
   const known = (): LogLevels => {
     if (levels !== undefined) return levels
     throw new ClusterError('BAD_REQUEST', {

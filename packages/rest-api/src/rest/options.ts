@@ -1,6 +1,6 @@
 import { ClusterError } from '@cluster/interface'
-import { invalid, isOption, type Option } from '../contract/parameters.ts'
-import type { Parameter } from '../contract/route.ts'
+import type { Parameter } from '@cluster/interface/api'
+import { invalid, isOption, type Option } from '@cluster/interface/api'
 import { booleanIn } from '../http/booleans.ts'
 import { type Query, repeatedNames } from '../http/query.ts'
 

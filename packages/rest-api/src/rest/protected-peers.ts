@@ -1,7 +1,8 @@
-import { ClusterError, type ConfigValue, type PeerId } from '@cluster/interface'
-import type { CompleteApi } from '../http/complete-api.ts'
+import { ClusterError, type ConfigValue } from '@cluster/interface'
 import type { RestRequest } from '../http/rest-request.ts'
-import type { Handlers } from './handler-types.ts'
+import type { Adapters } from './adapter-types.ts'
+
+type PeerAdapters = Pick<Adapters, 'peerConfig' | 'peerLog'>
 
 const USERS_KEY = 'api.restapi.basic_auth_credentials'
 
@@ -11,17 +12,13 @@ const hasUsers = (values: readonly ConfigValue[]): boolean => {
   return (valueOfKey(USERS_KEY) ?? valueOfKey('api.pinsvcapi.basic_auth_credentials') ?? 'null') !== 'null'
 }
 
-/** Handlers for the settings and the log of a peer. An API without users withholds those of a peer that has users. */
-export const protectedPeerHandlers = (
-  api: CompleteApi,
-  peerOf: (request: RestRequest) => PeerId,
-): Pick<Handlers, 'peerConfig' | 'peerLog'> => {
+/** Adapters for the settings and the log of a peer. An API without users withholds those of a peer that has users. */
+export const protectedPeerAdapters = (derived: PeerAdapters): PeerAdapters => {
   const peerConfig = async (request: RestRequest) => {
-    const peer = peerOf(request)
-    const values = await api.peerConfig(peer, { signal: request.signal })
+    const values = await derived.peerConfig(request)
     if (request.user === undefined && hasUsers(values))
       throw new ClusterError('ACCESS_DENIED', {
-        why: `peer ${peer} requires a login for its settings and log, but this API has no users: ask that peer, or set ${USERS_KEY} here`,
+        why: `peer ${request.params.peer} requires a login for its settings and log, but this API has no users: ask that peer, or set ${USERS_KEY} here`,
       })
     return values
   }
@@ -29,7 +26,7 @@ export const protectedPeerHandlers = (
     peerConfig,
     peerLog: async (request) => {
       if (request.user === undefined) await peerConfig(request)
-      return api.peerLog(peerOf(request), { signal: request.signal })
+      return derived.peerLog(request)
     },
   }
 }

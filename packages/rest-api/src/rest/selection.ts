@@ -10,8 +10,8 @@ import {
   pinHasText,
   type UnixNanos,
 } from '@cluster/interface'
+import { EXPIRES_BEFORE, RECORDS, SKIP } from '@cluster/interface/api'
 import { parsePeerId } from '@cluster/interface/forms'
-import { EXPIRES_BEFORE, RECORDS, SKIP } from '../contract/parameters.ts'
 import { parseCidText } from '../http/ids.ts'
 import { metadataOf } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'

@@ -1,4 +1,4 @@
-import type { Clock, ClusterApi, Logger, Tracing } from '@cluster/interface'
+import type { Clock, Logger, Tracing } from '@cluster/interface'
 import { silentLogger, systemClock } from '@cluster/runtime'
 import type { FastifyPluginAsync } from 'fastify'
 import { httpSettingsOf, type RestApiConfig, restApiConfig } from '../http/config.ts'
@@ -6,10 +6,11 @@ import { type ApiServer, configurable } from '../http/configurable.ts'
 import { createFastifyHandler, type RequestRecord } from '../http/fastify-handler.ts'
 import { createHttpService } from '../http/http-service.ts'
 import type { ApiOptions } from '../http/plugin-options.ts'
+import type { ServedCluster } from '../http/served-cluster.ts'
 import { restApi } from './plugin.ts'
 
 export interface RestServerDeps {
-  readonly api: ClusterApi
+  readonly api: ServedCluster
   /** Default: nothing is logged. */
   readonly logger?: Logger
   readonly clock?: Clock

@@ -1,7 +1,7 @@
+import type { Operations } from '@cluster/interface'
 import { type Clock, ClusterError } from '@cluster/interface'
+import { CONSISTENT } from '@cluster/interface/api'
 import { setAge } from '../contract/age-headers.ts'
-import { CONSISTENT } from '../contract/parameters.ts'
-import type { CompleteApi } from '../http/complete-api.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 
 const isConsistent = (request: RestRequest): boolean => {
@@ -37,7 +37,7 @@ export interface StateReads {
   list<T>(request: RestRequest, read: () => AsyncIterable<T>): AsyncIterable<T>
 }
 
-export const createStateReads = (api: CompleteApi, clock: Clock): StateReads => {
+export const createStateReads = (api: Operations, clock: Clock): StateReads => {
   const catchUp = async (request: RestRequest): Promise<void> => {
     const startedAt = clock.monotonic()
     await api.readBarrier({ signal: request.signal })

@@ -1,3 +1,4 @@
+import type { Operations } from '@cluster/interface'
 import {
   type AbortOptions,
   type CidText,
@@ -11,8 +12,7 @@ import {
   type StatusFilter,
   TrackerStatus,
 } from '@cluster/interface'
-import { DEGRADED, MISPLACED, UNAVAILABLE, UNDER_REPLICATED } from '../contract/parameters.ts'
-import type { CompleteApi } from '../http/complete-api.ts'
+import { DEGRADED, MISPLACED, UNAVAILABLE, UNDER_REPLICATED } from '@cluster/interface/api'
 import { fewPins } from '../http/few-pins.ts'
 import type { Query } from '../http/query.ts'
 import { type Selection, selected } from './selection.ts'
@@ -63,7 +63,7 @@ const COMMON_STATUSES = TrackerStatus.pinned | TrackerStatus.remote
 
 /** Yields the statuses of the selected pins. With a limit or a cursor, their order is stable. */
 export const selectedStatuses = (
-  api: CompleteApi,
+  api: Operations,
   { filter, selection, replicas, ...options }: StatusRequest,
 ): AsyncIterable<readonly GlobalPinInfo[]> => {
   const { limit, cursor, isNarrow } = selection
@@ -83,7 +83,7 @@ export const selectedStatuses = (
 
 /** Yields the statuses of all selected pins, in any order. */
 async function* searched(
-  api: CompleteApi,
+  api: Operations,
   { filter, selection, replicas: _, ...options }: StatusRequest,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
   const cids = await fewPins(api, selection.criteria, options, (pin) => selection.matches(selectablePin(pin)))
@@ -112,7 +112,7 @@ async function* smallest(
  * the pinset is large.
  */
 async function* statusesOf(
-  api: CompleteApi,
+  api: Operations,
   { filter, selection, replicas, ...options }: StatusRequest,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
   const { cursor: after, limit, criteria } = selection
@@ -128,7 +128,7 @@ async function* statusesOf(
 }
 
 async function* lookUp(
-  api: CompleteApi,
+  api: Operations,
   cids: readonly CidText[],
   filter: StatusFilter,
   options: { local: boolean } & AbortOptions,
@@ -143,7 +143,7 @@ async function* lookUp(
 
 /** Looks up the status of one pin. Returns undefined if the pin has been removed since it was listed. */
 async function statusOf(
-  api: CompleteApi,
+  api: Operations,
   cid: CidText,
   options: { local: boolean } & AbortOptions,
 ): Promise<GlobalPinInfo | undefined> {

@@ -1,20 +1,18 @@
 import {
   type AccessToken,
-  type AccountsApi,
   ClusterError,
   millisOf,
   parseTypedTime,
   TOKEN_PREFIX,
-  type TokenApi,
   type TokenOptions,
   type UploadTokenOptions,
 } from '@cluster/interface'
-import { ROUTES } from '../contract/routes.ts'
+import { ROUTES } from '@cluster/interface/api'
 import { isAdministrator } from '../http/authorization.ts'
-import { type CompleteApi, refuseAccounts } from '../http/complete-api.ts'
 import type { RestRequest } from '../http/rest-request.ts'
+import { accountsOf, notImplemented, type ServedCluster } from '../http/served-cluster.ts'
 import { writeOf } from './accounts.ts'
-import type { Handlers } from './handler-types.ts'
+import type { Adapters } from './adapter-types.ts'
 import { bodyOf } from './json-body.ts'
 import { optionsOf } from './options.ts'
 
@@ -36,17 +34,6 @@ function requireWeaker({ scopes, expiresAt = Number.POSITIVE_INFINITY }: TokenOp
     )
 }
 
-/** If a program's `AccountsApi` lacks `tokensFor`, only administrators manage tokens. */
-function tokensOf(accounts: AccountsApi, { token }: RestRequest): TokenApi {
-  if (accounts.tokensFor !== undefined) return accounts.tokensFor(token)
-  if (!isAdministrator({ token })) throw new ClusterError('SCOPE_MISSING', { scope: 'admin' })
-  return {
-    list: (...args) => accounts.tokens(...args),
-    create: (wanted, options) => ('scopes' in wanted ? accounts.createToken(wanted, options) : refuseAccounts()),
-    revoke: (...args) => accounts.revokeToken(...args),
-  }
-}
-
 function commonOptions({ token }: RestRequest, { account = token?.account, expires_at: expiry, ...rest }: CommonBody) {
   if (account === undefined) throw badRequest('account is missing: name the account that the token is for')
   return { ...rest, account, expiresAt: typeof expiry === 'string' ? expiryOf(expiry) : undefined }
@@ -58,9 +45,9 @@ function expiryOf(text: string): number {
   throw badRequest(`expires_at: ${JSON.stringify(text)} is not a time such as 2030-12-31 or 2030-12-31T23:59:59Z`)
 }
 
-/** Handlers for access tokens. `api` is the whole cluster's even for an account, since the caller's token limits them. */
-export function tokenHandlers(api: CompleteApi) {
-  const tokens = (request: RestRequest) => tokensOf(api.accounts, request)
+/** Adapters for access tokens. They use no view, even for an account, since the caller's token limits them. */
+export function tokenAdapters(cluster: ServedCluster) {
+  const tokens = ({ token }: RestRequest) => (accountsOf(cluster) ?? notImplemented('accounts')).tokensFor(token)
   const create = (request: RestRequest, wanted: TokenOptions | UploadTokenOptions) => {
     request.setHeader('cache-control', 'no-store')
     return tokens(request).create(wanted, request.write)
@@ -83,5 +70,5 @@ export function tokenHandlers(api: CompleteApi) {
       if (id.startsWith(TOKEN_PREFIX)) throw badRequest('a token is revoked by its ID, not by the token itself')
       return tokens(request).revoke(id, writeOf(request, request.token?.id === id))
     },
-  } satisfies Partial<Handlers>
+  } satisfies Partial<Adapters>
 }

@@ -1,4 +1,4 @@
-import type { PinsetPoint, VerifyOptions } from '@cluster/interface'
+import type { PinsetPoint } from '@cluster/interface'
 import {
   array,
   bool,
@@ -29,11 +29,9 @@ import { blockOwners } from './block-owners.ts'
 import { historyPage, historyRequest } from './history.ts'
 import { HOLDINGS_MAX } from './holdings.ts'
 import { agedMetrics, metricTable, metricWatch } from './metric-table.ts'
+import { operationMethods } from './operation-methods.ts'
 import { ORPHANS_MAX } from './orphans.ts'
 import { decodePeerLinks } from './peer-links.ts'
-import { decodePeerOverview, encodePeerOverview } from './peer-overview.ts'
-import { decodeLocalExplanation, encodeLocalExplanation } from './pin-explanation.ts'
-import { decodePinsetCheck, decodeVerifyOptions, encodePinsetCheck, encodeVerifyOptions } from './pinset-check.ts'
 import { progressReply, progressRequest } from './progress.ts'
 import { blockRun, RUN_BYTES, wantedRun } from './pull.ts'
 import { contentRequest, readRequest, readResult } from './replica-read.ts'
@@ -111,8 +109,6 @@ const LIST_BYTES_MAX = 256 << 20
  * also be fetched.
  */
 const BLOCK_BYTES_MAX = clusterMethods['IPFSConnector.BlockStream'].argBytesMax
-/** Size limit for a `PinTracker.Verify` reply, which lists up to 1,000 faults, each with the name of its pin. */
-const CHECK_BYTES_MAX = 16 << 20
 /** Maximum number of CIDs per `Cluster.PinSizes` request. */
 export const SIZES_PER_CALL = 200
 /** Size limit for the roots of an upload, which has one for each top-level file unless it is wrapped. */
@@ -125,24 +121,6 @@ const pinSizes = z
   .array(z.object({ depth: z.int(), bytes: z.int().nonnegative() }).nullable())
   .max(SIZES_PER_CALL)
   .readonly()
-const lines = z.array(z.string()).readonly()
-/** Size limit for a few hundred log lines, which may have long fields. */
-const LOG_BYTES_MAX = 8 << 20
-const configValues = z.array(z.object({ key: z.string(), value: z.string(), origin: z.string() })).readonly()
-/** Size limit for a configuration, which may contain long lists of peers and tags. */
-const CONFIG_BYTES_MAX = 1 << 20
-const invitation = z.object({
-  id: z.string(),
-  peer: z.string(),
-  state: z.enum(['open', 'used', 'revoked', 'expired']),
-  expiresAt: z.int(),
-  uses: z.int(),
-  usedBy: z.array(z.string()).readonly(),
-})
-/** Size limit for a peer's invitations, each with the peers that have used it. */
-const INVITATIONS_BYTES_MAX = 8 << 20
-/** Size limit for a peer's summary of its own state, which may contain a long error message. */
-const OVERVIEW_BYTES_MAX = 64 << 10
 /** Size limit for the IDs of all members, and of the nodes that IPFS is connected to. */
 const LINKS_BYTES_MAX = 4 << 20
 /** Size limit for the status of a peer's raft log, which may list a few hundred members. */
@@ -155,6 +133,7 @@ const LOG_STATUS_BYTES_MAX = 64 << 10
  */
 export const peerMethods = defineMethods({
   ...clusterMethods,
+  ...operationMethods,
   /** Like `PinTracker.StatusAll`, but batches many statuses per message, which is several times faster. */
   'PinTracker.StatusLists': streaming({
     ...small,
@@ -169,15 +148,6 @@ export const peerMethods = defineMethods({
     reply: json(decodeReportChunk, JSON.stringify),
     access: 'trusted',
   }),
-  /** Returns a summary of the peer's state. */
-  'Cluster.Overview': unary({
-    ...small,
-    as: 'overview',
-    arg: empty(),
-    reply: json(decodePeerOverview, encodePeerOverview),
-    access: 'trusted',
-    replyBytesMax: OVERVIEW_BYTES_MAX,
-  }),
   /** Returns the peer's part of the connection graph. It first calls the given members, to check that they respond. */
   'Cluster.Links': unary({
     as: 'links',
@@ -186,54 +156,6 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     argBytesMax: 64 << 10,
     replyBytesMax: LINKS_BYTES_MAX,
-  }),
-  /** Returns the peer's most recent log lines, or none if it does not share its log. */
-  'Cluster.Log': unary({
-    ...small,
-    as: 'log',
-    arg: empty(),
-    reply: json((text) => lines.parse(JSON.parse(text)), JSON.stringify),
-    access: 'trusted',
-    replyBytesMax: LOG_BYTES_MAX,
-  }),
-  /** Returns the peer's effective configuration, without secrets. */
-  'Cluster.Config': unary({
-    ...small,
-    as: 'config',
-    arg: empty(),
-    reply: json((text) => configValues.parse(JSON.parse(text)), JSON.stringify),
-    access: 'trusted',
-    replyBytesMax: CONFIG_BYTES_MAX,
-  }),
-  /** Lists the invitations that the peer has created. */
-  'Cluster.Invitations': unary({
-    ...small,
-    as: 'invitations',
-    arg: empty(),
-    reply: json((text) => z.array(invitation).readonly().parse(JSON.parse(text)), JSON.stringify),
-    access: 'trusted',
-    replyBytesMax: INVITATIONS_BYTES_MAX,
-  }),
-  /** Revokes an invitation and returns it, if the peer has created it. */
-  'Cluster.RevokeInvitation': unary({
-    ...small,
-    as: 'revokeInvitation',
-    arg: text(),
-    reply: json(
-      (text) => invitation.nullable().parse(JSON.parse(text)) ?? undefined,
-      (value) => JSON.stringify(value ?? null),
-    ),
-    access: 'trusted',
-    replyBytesMax: INVITATIONS_BYTES_MAX,
-  }),
-  /** Explains a pin's status on the peer. */
-  'PinTracker.Explain': unary({
-    ...small,
-    as: 'explain',
-    arg: requiredCid(),
-    reply: json(decodeLocalExplanation, encodeLocalExplanation),
-    access: 'trusted',
-    replyBytesMax: 1 << 20,
   }),
   /** Returns the first few of the blocks, with nil for each of which the peer has no intact copy. */
   'IPFSConnector.PullBlocks': unary({
@@ -359,15 +281,6 @@ export const peerMethods = defineMethods({
   }),
   /** Like `Cluster.RepoGCLocal`, but also deletes the blocks of pins that have no confirmed replica. */
   'Cluster.RepoGCForced': unary({ ...clusterMethods['Cluster.RepoGCLocal'], as: 'repoGcForced' }),
-  /** Verifies the peer's allocated pins against its IPFS node. */
-  'PinTracker.Verify': unary({
-    ...small,
-    as: 'verifyLocal',
-    arg: json<VerifyOptions>(decodeVerifyOptions, encodeVerifyOptions),
-    reply: json(decodePinsetCheck, encodePinsetCheck),
-    access: 'trusted',
-    replyBytesMax: CHECK_BYTES_MAX,
-  }),
   /** Returns history entries, for a peer that caught up from a snapshot. */
   'Cluster.History': unary({
     ...small,

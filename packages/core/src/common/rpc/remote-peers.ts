@@ -1,4 +1,15 @@
-import type { AbortOptions, Block, LogOptions, PeerId, PeerInfo, Pin, PinInfo, StatusFilter } from '@cluster/interface'
+import type {
+  AbortOptions,
+  Block,
+  LogOptions,
+  PeerAnswers,
+  PeerCallers,
+  PeerId,
+  PeerInfo,
+  Pin,
+  PinInfo,
+  StatusFilter,
+} from '@cluster/interface'
 import type { Answers, CallerOptions, Callers } from '@cluster/rpc'
 import type { PeerMethods } from './methods.ts'
 import type { Release } from './release.ts'
@@ -10,7 +21,7 @@ import type { BatchMessage } from './uploads.ts'
  * an `as` name. Each call may throw PEER_UNREACHABLE, RPC_NOT_AUTHORIZED or the remote peer's error. A peer never calls
  * itself through this interface.
  */
-export interface RemotePeers extends Callers<PeerMethods> {
+export interface RemotePeers extends Callers<PeerMethods>, PeerCallers {
   /** Whether the peer may run the Go implementation. It makes no call, and is true until the peer is identified. */
   isGo(peer: PeerId): boolean
   /** Like `id`, but does not make the peer publish its metrics. */
@@ -37,7 +48,7 @@ export interface RemotePeers extends Callers<PeerMethods> {
 }
 
 /** The server side of the peer RPC. Authorization is checked before these methods are called. */
-export interface LocalPeer extends Answers<PeerMethods> {
+export interface LocalPeer extends Answers<PeerMethods>, PeerAnswers {
   info(options: CallerOptions): Promise<PeerInfo>
   peers(options: CallerOptions): AsyncIterable<PeerInfo>
   statusAll(filter: StatusFilter, options: CallerOptions): AsyncIterable<readonly PinInfo[]>

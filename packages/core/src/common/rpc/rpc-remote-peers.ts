@@ -1,6 +1,6 @@
-import type { LogOptions } from '@cluster/interface'
+import type { LogOptions, PeerCallers } from '@cluster/interface'
 import { type AbortOptions, type Block, ClusterError, type PeerId, type Pin } from '@cluster/interface'
-import { callers, ifSupported, type RpcClient } from '@cluster/rpc'
+import { type Callers, callers, ifSupported, type RpcClient } from '@cluster/rpc'
 import { oneByOne } from '@cluster/runtime'
 import { type PeerMethods, peerMethods, UNCONDITIONAL } from './methods.ts'
 import { accountsVersionOf, queryRelease } from './release.ts'
@@ -13,7 +13,7 @@ export type PeerClient = Pick<RpcClient<PeerMethods>, 'call' | 'stream' | 'isOur
 export function createRemotePeers(client: PeerClient): RemotePeers {
   const releaseOf: RemotePeers['releaseOf'] = (peer, options) => queryRelease(remote, peer, options)
   const remote: RemotePeers = {
-    ...callers(client, peerMethods),
+    ...(callers(client, peerMethods) as Callers<PeerMethods> & PeerCallers),
     accountsVersion: async (peer, options) => accountsVersionOf(await releaseOf(peer, options)),
     releaseOf,
     isGo: (peer) => !client.isOurs(peer),

@@ -8,8 +8,8 @@ import type { ReceivedBatchMessage } from './uploads.ts'
 
 /** The methods of the first release. Never add to them: programs implement these interfaces. */
 type Mandatory =
-  | ('id' | 'version' | 'peers' | 'peerAdd' | 'peerRemove' | 'overview' | 'log' | 'config')
-  | ('status' | 'statusAll' | 'recover' | 'recoverAllLocal' | 'explain' | 'verifyLocal')
+  | ('id' | 'version' | 'peers' | 'peerAdd' | 'peerRemove' | 'overview' | 'peerLog' | 'peerConfig')
+  | ('status' | 'statusAll' | 'recover' | 'recoverAllLocal' | 'explain' | 'verify')
   | ('repoGcLocal' | 'repoStat' | 'swarmPeers' | 'blockGet' | 'blockStream')
   | ('logPin' | 'logUnpin' | 'addPeer' | 'rmPeer' | 'readIndex' | 'clusterId' | 'comparePinset')
 

@@ -35,6 +35,11 @@ export class MonitorService {
     })
   }
 
+  /** Publishes this peer's metrics immediately. */
+  publishMetrics(): void {
+    this.push.now()
+  }
+
   /** Publishes the metrics for a peer that may lack them. */
   onRequest(): void {
     const { self, monitor, informers } = this.#deps
@@ -42,20 +47,20 @@ export class MonitorService {
     if (this.relay.repeatsOnRequest || !hasAll) this.push.now()
   }
 
-  names(): readonly string[] {
+  metricNames(): readonly string[] {
     return this.#deps.monitor.names()
   }
 
-  latest(name: string): readonly Metric[] {
+  metrics(name: string): readonly Metric[] {
     return this.#deps.monitor.latest(name)
   }
 
-  history(name: string): readonly MetricHistory[] {
+  metricHistory(name: string): readonly MetricHistory[] {
     return this.#histories.of(name, this.#deps.peerSet.storagePeers())
   }
 
   /** The latest alerts about expired metrics, newest first. */
-  alerts(): readonly Alert[] {
+  expiryAlerts(): readonly Alert[] {
     return this.#alerts.latest
   }
 }

@@ -65,7 +65,10 @@ export interface PeersDeps {
   readonly addresses: Pick<PeerAddresses, 'addressesOf'>
   readonly host: HostInfo
   readonly ipfs: Pick<IpfsPort, 'swarmPeers'>
-  readonly remote: Pick<RemotePeers, 'id' | 'info' | 'peers' | 'swarmPeers' | 'links' | 'version' | 'log' | 'config'>
+  readonly remote: Pick<
+    RemotePeers,
+    'id' | 'info' | 'peers' | 'swarmPeers' | 'links' | 'version' | 'peerLog' | 'peerConfig'
+  >
   readonly isConnected: (peer: PeerId) => boolean
   readonly clock: Clock
   readonly logger: Logger

@@ -4,7 +4,7 @@ export { AdminRecords, AdminStates, NEVER_EXPIRES, WHOLE_CLUSTER } from './admin
 export type { BackupGuard } from './backup-guard.ts'
 export { Connectivity, type Link, RELAY_MS } from './connectivity.ts'
 export type { HostInfo } from './deps.ts'
-export { connectGraph, ownLinks } from './graph.ts'
+export { ownLinks } from './graph.ts'
 export { decodePing, encodePing, hasEmbeddedNode, type Identity, OwnIdentity } from './identity.ts'
 export { InvitationService } from './invitations.ts'
 export type { LinksReport } from './links-report.ts'

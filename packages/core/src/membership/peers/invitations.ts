@@ -10,6 +10,7 @@ import {
   type PeerId,
   type PeerSet,
 } from '@cluster/interface'
+import type { CallerOptions } from '@cluster/rpc'
 import { callAll } from '@cluster/runtime'
 import { assertWritable, type WritableDeps } from '../../common/consensus.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
@@ -37,7 +38,7 @@ export class InvitationService {
     this.#deps = deps
   }
 
-  async create(options: InviteOptions & ChangeOptions = {}): Promise<NewInvitation> {
+  async invite(options: InviteOptions & ChangeOptions = {}): Promise<NewInvitation> {
     const { invitations } = this.#deps.host
     assertWritable(this.#deps)
     if (!this.#deps.policy.changesMembers)
@@ -46,13 +47,13 @@ export class InvitationService {
     return invitations.create(options)
   }
 
-  async listHere(): Promise<readonly Invitation[]> {
+  async invitationsHere(): Promise<readonly Invitation[]> {
     return (await this.#deps.host.invitations?.list()) ?? []
   }
 
-  async list(options: AbortOptions = {}): Promise<InvitationList> {
+  async invitations(options: AbortOptions = {}): Promise<InvitationList> {
     const { remote, clock } = this.#deps
-    const invitations = [...(await this.listHere())]
+    const invitations = [...(await this.invitationsHere())]
     const unreachable: PeerId[] = []
     const list = (peer: PeerId, call: AbortOptions) => callOrDefault(remote, 'invitations', peer, call)
     for await (const reply of callAll(this.#others(), list, { ...options, clock })) {
@@ -62,13 +63,13 @@ export class InvitationService {
     return { invitations: invitations.sort((a, b) => a.expiresAt - b.expiresAt), unreachable: unreachable.sort() }
   }
 
-  async revokeHere(id: string, options: ChangeOptions): Promise<Invitation | undefined> {
-    return this.#deps.host.invitations?.revoke(id, options)
+  async revokeInvitationHere(id: string, { from }: CallerOptions): Promise<Invitation | undefined> {
+    return this.#deps.host.invitations?.revoke(id, { by: { user: undefined, address: from } })
   }
 
-  async revoke(id: string, options: ChangeOptions = {}): Promise<Invitation> {
+  async revokeInvitation(id: string, options: ChangeOptions = {}): Promise<Invitation> {
     const { remote, clock } = this.#deps
-    const own = await this.revokeHere(id, options)
+    const own = await this.#deps.host.invitations?.revoke(id, options)
     if (own !== undefined) return own
     const revoke = (peer: PeerId, call: AbortOptions) => callOrDefault(remote, 'revokeInvitation', peer, id, call)
     const unreachable: PeerId[] = []

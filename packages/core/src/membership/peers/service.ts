@@ -1,9 +1,13 @@
 import {
   type AbortOptions,
+  type Bandwidth,
   type ChangeOptions,
   ClusterError,
   type ConfigValue,
+  type ConnectGraph,
   type GatewayInfo,
+  type NamedPeer,
+  type PeerAdminState,
   type PeerId,
   type PeerInfo,
 } from '@cluster/interface'
@@ -11,10 +15,10 @@ import { assertWritable } from '../../common/consensus.ts'
 import { logAdminState, logPeerRequest } from '../../common/log-lines.ts'
 import type { Link } from './connectivity.ts'
 import type { PeersDeps } from './deps.ts'
-import { indirectLinks } from './graph.ts'
-import { addPeer, assertMember } from './peers.ts'
+import { connectGraph, indirectLinks } from './graph.ts'
+import { addPeer, allPeers, assertMember, ownInfo } from './peers.ts'
 
-/** Adds members, changes their admin states, and reads their logs and settings. */
+/** Lists and adds members, changes their admin states, and reads their logs and settings. */
 export class PeerService {
   readonly #deps: PeersDeps
 
@@ -26,7 +30,35 @@ export class PeerService {
     return indirectLinks(this.#deps, peers, options)
   }
 
-  async add(peer: PeerId, options: ChangeOptions = {}): Promise<PeerInfo> {
+  id(options?: AbortOptions): Promise<PeerInfo> {
+    return ownInfo(this.#deps, options)
+  }
+
+  version(): string {
+    return this.#deps.version
+  }
+
+  peers(options?: AbortOptions): AsyncIterable<PeerInfo> {
+    return allPeers(this.#deps, options)
+  }
+
+  peerNames(): readonly NamedPeer[] {
+    return this.#deps.peerNames.list()
+  }
+
+  adminStates(): readonly PeerAdminState[] {
+    return this.#deps.adminStates.list()
+  }
+
+  connectGraph(options?: AbortOptions): Promise<ConnectGraph> {
+    return connectGraph(this.#deps, options)
+  }
+
+  bandwidth(): ReadonlyMap<string, Bandwidth> {
+    return this.#deps.host.bandwidth()
+  }
+
+  async peerAdd(peer: PeerId, options: ChangeOptions = {}): Promise<PeerInfo> {
     assertWritable(this.#deps)
     logPeerRequest(this.#deps, 'add', peer, options)
     return addPeer(this.#deps, peer, options)
@@ -43,23 +75,34 @@ export class PeerService {
     return addPeer(this.#deps, peer, options)
   }
 
-  undrain(peer: PeerId, options?: ChangeOptions): Promise<void> {
+  peerUndrain(peer: PeerId, options?: ChangeOptions): Promise<void> {
     return this.#set('drain', peer, 0, options)
   }
 
   /** A duration of 0 ends the maintenance. */
-  setMaintenance(peer: PeerId, forMs: number, options?: ChangeOptions): Promise<void> {
+  peerMaintenance(peer: PeerId, forMs: number, options?: ChangeOptions): Promise<void> {
     return this.#set('maintenance', peer, forMs > 0 ? this.#deps.clock.now() + forMs : 0, options)
   }
 
-  async log(peer: PeerId, options?: AbortOptions): Promise<readonly string[]> {
-    const { self, host, remote } = this.#deps
-    return peer === self ? (host.log?.() ?? []) : remote.log(peer, options)
+  peerLog(peer: PeerId, options?: AbortOptions): Promise<readonly string[]> {
+    return peer === this.#deps.self ? this.peerLogHere() : this.#deps.remote.peerLog(peer, options)
   }
 
-  async config(peer: PeerId, options?: AbortOptions): Promise<readonly ConfigValue[]> {
-    const { self, host, remote } = this.#deps
-    return peer === self ? (host.config?.() ?? []) : remote.config(peer, options)
+  async peerLogHere(): Promise<readonly string[]> {
+    return this.#deps.host.log?.() ?? []
+  }
+
+  peerConfig(peer: PeerId, options?: AbortOptions): Promise<readonly ConfigValue[]> {
+    return peer === this.#deps.self ? this.peerConfigHere() : this.#deps.remote.peerConfig(peer, options)
+  }
+
+  async peerConfigHere(): Promise<readonly ConfigValue[]> {
+    return this.#deps.host.config?.() ?? []
+  }
+
+  /** The daemon has a handler of its own. */
+  async reloadConfig(): Promise<never> {
+    throw new ClusterError('BAD_REQUEST', { why: 'this peer has no configuration file' })
   }
 
   gateway(): GatewayInfo {

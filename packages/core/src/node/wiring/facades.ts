@@ -1,9 +1,9 @@
 import type { LocalPeer } from '../../common/rpc/remote-peers.ts'
-import { Cluster } from '../cluster.ts'
 import { localPeerOf } from '../local-peer.ts'
 import { Tasks } from '../tasks.ts'
 import type { CapacityParts } from './capacity.ts'
 import type { CommonParts } from './common.ts'
+import type { Features } from './features.ts'
 import type { MembershipParts } from './membership.ts'
 import type { ReplicationParts } from './replication.ts'
 import type { ServiceParts } from './services/services.ts'
@@ -18,44 +18,7 @@ export interface FacadeInputs {
   readonly services: ServiceParts
 }
 
-/** The API for users. */
-export function wireCluster(inputs: FacadeInputs): Cluster {
-  const { version, host } = inputs.common
-  const { adminStates, peerNames, invitations } = inputs.membership
-  const { sender } = inputs.storage
-  const { peers, monitoring, placement, status, pins, blocks, sites, takedowns, accounts } = inputs.services
-  const { peersDeps, undoDeps, bulkDeps, addDeps, filesDeps, gcDeps, verifyDeps, repoStatDeps } = inputs.services
-  return new Cluster(
-    {
-      version,
-      host,
-      adminStates,
-      peerNames,
-      invitations,
-      sender,
-      peers,
-      monitoring,
-      placement,
-      status,
-      pins,
-      blocks,
-      sites,
-      takedowns,
-      accounts,
-      peersDeps,
-      undoDeps,
-      bulkDeps,
-      addDeps,
-      filesDeps,
-      gcDeps,
-      verifyDeps,
-      repoStatDeps,
-    },
-    wireTasks(inputs),
-  )
-}
-
-function wireTasks(inputs: FacadeInputs): Tasks {
+export function wireTasks(inputs: FacadeInputs): Tasks {
   const { self, clock, settings, logger, peerSet } = inputs.common
   const { capacity } = inputs.capacity
   const { adminStates, monitor, peerNames } = inputs.membership
@@ -87,44 +50,44 @@ function wireTasks(inputs: FacadeInputs): Tasks {
 }
 
 /** The API for other peers. */
-export function wireLocalPeer(inputs: FacadeInputs): LocalPeer {
+export function wireLocalPeer(inputs: FacadeInputs, features: Features): LocalPeer {
   const { self, version, clock, host, consensus, credentials, releases, gatedPinset, policy, needs } = inputs.common
   const { capacity } = inputs.capacity
-  const { links, invitations, backupGuard } = inputs.membership
+  const { links, backupGuard } = inputs.membership
   const { blockStore, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
   const { replicas } = inputs.replication
-  const { peers, monitoring, placement, status, blocks } = inputs.services
-  const { accounts, peersDeps, undoDeps, gcDeps, verifyDeps } = inputs.services
-  return localPeerOf({
-    state: gatedPinset,
-    ipfs: watchedIpfs,
-    tracker: gatedTracker,
-    store: blockStore,
-    orphans: adoption,
-    self,
-    version,
-    policy,
-    consensus,
-    credentials,
-    releases,
-    nodes: backupGuard.nodes,
-    needs,
-    host,
-    capacity,
-    links,
-    invitations,
-    checker,
-    replicas,
-    peers,
-    monitoring,
-    placement,
-    status,
-    blocks,
-    accounts,
-    peersDeps,
-    undoDeps,
-    gcDeps,
-    verifyDeps,
-    clock,
-  })
+  const { peers, monitoring, placement, blocks } = inputs.services
+  const { accounts, peersDeps, undoDeps, gcDeps } = inputs.services
+  return localPeerOf(
+    {
+      state: gatedPinset,
+      ipfs: watchedIpfs,
+      tracker: gatedTracker,
+      store: blockStore,
+      orphans: adoption,
+      self,
+      version,
+      policy,
+      consensus,
+      credentials,
+      releases,
+      nodes: backupGuard.nodes,
+      needs,
+      host,
+      capacity,
+      links,
+      checker,
+      replicas,
+      peers,
+      monitoring,
+      placement,
+      blocks,
+      accounts,
+      peersDeps,
+      undoDeps,
+      gcDeps,
+      clock,
+    },
+    features,
+  )
 }

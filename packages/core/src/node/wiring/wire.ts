@@ -1,10 +1,12 @@
 import type { Startable } from '@cluster/interface'
 import type { LocalPeer } from '../../common/rpc/remote-peers.ts'
-import type { Cluster } from '../cluster.ts'
+import { type Cluster, clusterOf } from '../cluster.ts'
 import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
+import type { Tasks } from '../tasks.ts'
 import { type CapacityParts, wireCapacity } from './capacity.ts'
 import { type CommonParts, type Opened, wireCommon } from './common.ts'
-import { type FacadeInputs, wireCluster, wireLocalPeer } from './facades.ts'
+import { type FacadeInputs, wireLocalPeer, wireTasks } from './facades.ts'
+import { featuresOf } from './features.ts'
 import { type MembershipParts, wireMembership } from './membership.ts'
 import { type ReplicationParts, wireReplication } from './replication.ts'
 import { type ServiceParts, wireServices } from './services/services.ts'
@@ -17,7 +19,9 @@ export interface Parts
     MembershipParts,
     StorageParts,
     ReplicationParts,
-    ServiceParts {}
+    ServiceParts {
+  readonly tasks: Tasks
+}
 
 export interface WiredPeer {
   readonly parts: Parts
@@ -55,12 +59,14 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   for (const part of stored) await part.load()
   const services = wireServices({ ports, common, capacity, membership, storage, replication })
   const groups = { common, capacity, membership, storage, replication, services }
-  const cluster = wireCluster(groups)
+  const parts = { ...common, ...capacity, ...membership, ...storage, ...replication, ...services }
+  const features = featuresOf(parts)
+  const tasks = wireTasks(groups)
   return {
-    parts: { ...common, ...capacity, ...membership, ...storage, ...replication, ...services },
-    cluster,
+    parts: { ...parts, tasks },
+    cluster: clusterOf(services, features, tasks),
     unsubscribe: followPinset(groups),
-    local: wireLocalPeer(groups),
+    local: wireLocalPeer(groups, features),
     background: [
       common.steadyClock,
       storage.adoption ?? [],
@@ -68,7 +74,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
       storage.blockStore,
       membership.links,
       services.provider ?? [],
-      cluster,
+      tasks,
     ].flat(),
     streams: [common.changes, services.accounts],
     rest: [

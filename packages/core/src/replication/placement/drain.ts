@@ -1,4 +1,5 @@
-import { type AbortOptions, ClusterError, type DrainOptions, type PeerDrain, type PeerId } from '@cluster/interface'
+import type { Operations } from '@cluster/interface'
+import { ClusterError, type PeerDrain, type PeerId } from '@cluster/interface'
 import { assertMember, NEVER_EXPIRES } from '../../membership/peers/index.ts'
 import type { Survey } from '../replicas/survey.ts'
 import type { PlacementDeps } from './deps.ts'
@@ -8,6 +9,8 @@ import { settles, verifiedSurvey } from './reconciler/departure-check.ts'
 import { publishMoves, shareWrites } from './unshared-writes.ts'
 import { polls } from './watch.ts'
 
+export type DrainOptions = NonNullable<Parameters<Operations['peerDrain']>[1]>
+
 /**
  * Marks a peer as draining, and yields progress updates until other peers have replicas of all its pins. If this call
  * is interrupted, the reconciler continues the drain. With `isDryRun`, nothing is changed. Throws NOT_A_MEMBER,
@@ -16,7 +19,7 @@ import { polls } from './watch.ts'
 export async function* drainPeer(
   deps: PlacementDeps,
   peer: PeerId,
-  { isForced = false, isDryRun = false, ...options }: DrainOptions & AbortOptions = {},
+  { isForced = false, isDryRun = false, ...options }: DrainOptions = {},
 ): AsyncIterable<readonly PeerDrain[]> {
   const { adminStates, replicas } = deps
   assertMember(deps, peer)

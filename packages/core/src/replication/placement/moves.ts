@@ -19,7 +19,7 @@ export class MoveControl {
   }
 
   /** The first call during a move takes a little longer, to measure the rate. */
-  async status(options: AbortOptions = {}): Promise<Moves> {
+  async moves(options: AbortOptions = {}): Promise<Moves> {
     const moves = await this.#measure(options)
     const missingMs = RATE_FROM_MS - this.#estimator.observedMs
     if (moves.bytesLeft === 0 || moves.isPaused || missingMs <= 0) return moves
@@ -27,17 +27,17 @@ export class MoveControl {
     return this.#measure(options)
   }
 
-  async pause(): Promise<void> {
+  async movesPause(): Promise<void> {
     assertWritable(this.#deps)
     await this.#deps.adminStates.set('pause', WHOLE_CLUSTER, NEVER_EXPIRES)
   }
 
-  async resume(): Promise<void> {
+  async movesResume(): Promise<void> {
     assertWritable(this.#deps)
     await this.#deps.adminStates.set('pause', WHOLE_CLUSTER, 0)
   }
 
-  async limit(bytesPerSecond: number | undefined): Promise<void> {
+  async movesLimit(bytesPerSecond: number | undefined): Promise<void> {
     const { adminStates } = this.#deps
     assertWritable(this.#deps)
     if (bytesPerSecond === undefined) return adminStates.set('limit', WHOLE_CLUSTER, 0)

@@ -2,7 +2,6 @@ import type {
   AbortOptions,
   ChangeOptions,
   CidText,
-  DrainOptions,
   PeerCheck,
   PeerDrain,
   PeerId,
@@ -27,7 +26,7 @@ import {
   withPlacement,
 } from './allocation.ts'
 import type { PlacementDeps } from './deps.ts'
-import { drainPeer } from './drain.ts'
+import { type DrainOptions, drainPeer } from './drain.ts'
 import { keptOnlyBy } from './kept-content.ts'
 import { MoveControl } from './moves.ts'
 import { checkPeer } from './peer-check.ts'
@@ -45,7 +44,7 @@ const WARNING_TIMEOUT_MS = 2_000
 export class Placement {
   /** The background task that makes all moves. */
   readonly reconciler: Reconciler
-  readonly moves: MoveControl
+  readonly moveControl: MoveControl
   readonly versions: Versions
   readonly #deps: PlacementDeps
 
@@ -54,7 +53,7 @@ export class Placement {
     const deps = { ...given, versions: this.versions }
     this.#deps = deps
     this.reconciler = new Reconciler(deps)
-    this.moves = new MoveControl(deps)
+    this.moveControl = new MoveControl(deps)
   }
 
   /** Chooses the peers for a pin, and keeps those of `current` that are still eligible. Throws NOT_ENOUGH_PEERS. */
@@ -122,18 +121,18 @@ export class Placement {
     return evictLostPeers(this.#deps, options)
   }
 
-  check(peer: PeerId, options?: AbortOptions): Promise<PeerCheck> {
+  peerCheck(peer: PeerId, options?: AbortOptions): Promise<PeerCheck> {
     return checkPeer(this.#deps, peer, options)
   }
 
-  async *drain(peer: PeerId, options: DrainOptions & ChangeOptions = {}): AsyncIterable<readonly PeerDrain[]> {
+  async *peerDrain(peer: PeerId, options: DrainOptions = {}): AsyncIterable<readonly PeerDrain[]> {
     assertWritable(this.#deps)
     if (!options.isDryRun) logPeerRequest(this.#deps, 'drain', peer, options)
     yield* this.#withKeptForUndo(peer, drainPeer(this.#deps, peer, options), options)
   }
 
   /** Removes a peer, and yields progress updates. Without a membership, retires an absent one. */
-  async *removal(
+  async *peerRemoval(
     peer: PeerId,
     options: { isForced?: boolean } & ChangeOptions = {},
   ): AsyncIterable<readonly PeerRemoval[]> {
@@ -163,17 +162,18 @@ export class Placement {
   }
 
   /** Removes a peer as Go does, without progress updates. */
-  async remove(peer: PeerId, options: ChangeOptions = {}): Promise<void> {
+  async peerRemove(peer: PeerId, options: ChangeOptions = {}): Promise<void> {
     assertWritable(this.#deps)
     return this.removeFor(peer, options)
   }
 
-  /** Removes a peer on behalf of another member. Unlike `remove`, this is allowed in follower mode. */
+  /** Removes a peer on behalf of another member. Unlike `peerRemove`, this is allowed in follower mode. */
   removeFor(peer: PeerId, options: ChangeOptions): Promise<void> {
     logPeerRequest(this.#deps, 'remove', peer, options)
     return removePeer(this.#deps, this.reconciler, peer, options)
   }
 
+  /** Leaves the cluster once other peers hold this peer's pins. If the signal aborts first, the peer stays a member. */
   leave(options: AbortOptions): Promise<void> {
     return leaveOrStay(this.#deps, this.reconciler, options)
   }
@@ -183,7 +183,7 @@ export class Placement {
     yield* rebalance(this.#deps, options)
   }
 
-  async stopRebalance(): Promise<void> {
+  async rebalanceStop(): Promise<void> {
     assertWritable(this.#deps)
     await this.#deps.adminStates.set('rebalance', WHOLE_CLUSTER, 0, { isCancelled: true })
   }

@@ -113,10 +113,6 @@ export class Accounts implements AccountsApi {
     return this.#deps.policy.catchUp(options)
   }
 
-  throttle(account: string): void {
-    this.#rates.take(account, this.#deps.store.find(account)?.quota.rate)
-  }
-
   async admit(account: string, options: AbortOptions = {}): Promise<void> {
     await this.#rates.wait(account, this.#deps.store.find(account)?.quota.rate, options)
   }

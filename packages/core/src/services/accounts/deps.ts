@@ -21,7 +21,7 @@ export type AccountServiceDeps = PinsDeps &
     readonly adminStates: Pick<AdminStates, 'has'>
     readonly pins: PinService
     readonly placement: Pick<Placement, 'bestCandidates' | 'isUp' | 'versions'>
-    readonly status: Pick<StatusService, 'ofPin'>
+    readonly status: Pick<StatusService, 'status'>
     readonly checker: Pick<ReplicaChecker, 'check' | 'poll'>
     readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'isRepairing'>
     readonly ipfs: Pick<

@@ -55,7 +55,7 @@ export const adminHistory = (deps: AccountDeps): HistoryView => new HistoryView(
 export const accountHistory = (requests: AccountRequests): HistoryView =>
   new HistoryView(async function* ({ operation, cid: _, name: __, ...options }) {
     const { deps, name: account } = requests
-    await requests.begin(['read'], options)
+    await requests.ready(options)
     await deps.policy.catchUp(options)
     const { createdAt } = deps.store.account(account)
     for await (const chunk of scanHistory(deps.store.rows, { account, operation }, options))
@@ -71,7 +71,7 @@ export class HistoryView {
     this.#source = source
   }
 
-  async *entries(filter: Filter = {}): AsyncGenerator<readonly HistoryEntry[]> {
+  async *history(filter: Filter = {}): AsyncGenerator<readonly HistoryEntry[]> {
     const { cid, name } = filter
     for await (const chunk of this.#source(filter)) {
       const found: HistoryEntry[] = []
@@ -89,7 +89,7 @@ export class HistoryView {
     limit = OPERATIONS_LIMIT,
     search,
     ...options
-  }: { readonly limit?: number; readonly search?: string | undefined } & AbortOptions = {}): Promise<
+  }: { readonly limit?: number | undefined; readonly search?: string | undefined } & AbortOptions = {}): Promise<
     readonly OperationSummary[]
   > {
     const wanted = search ? await this.#search(search, limit, options) : undefined
@@ -110,7 +110,7 @@ export class HistoryView {
   async #search(text: string, limit: number, options: AbortOptions): Promise<ReadonlySet<string>> {
     const part = text.toLowerCase()
     const ids = new Set<string>()
-    for await (const entries of this.entries(options))
+    for await (const entries of this.history(options))
       for (const { pin, operation } of entries)
         if ((pin.cid === text || pin.name.toLowerCase().includes(part)) && ids.add(operation).size >= limit) return ids
     return ids

@@ -22,17 +22,12 @@ export class RateLimiter {
     this.#clock = clock
   }
 
-  /** Counts a request that cannot wait. Throws RATE_LIMITED. */
-  take(account: string, perSecond: number | undefined): void {
-    this.#reserve(account, perSecond, 0)
-  }
-
   /**
    * Delays a request until the rate allows it, because clients such as Kubo fetch page after page and never retry.
    * Throws RATE_LIMITED at once if the wait would be too long.
    */
   async wait(account: string, perSecond: number | undefined, { signal }: AbortOptions = {}): Promise<void> {
-    const delayMs = this.#reserve(account, perSecond, WAIT_MAX_MS)
+    const delayMs = this.#reserve(account, perSecond)
     if (delayMs === 0) return
     try {
       await pause(this.#clock, delayMs, signal)
@@ -44,7 +39,7 @@ export class RateLimiter {
   }
 
   /** Counts a request, and returns how many milliseconds it must wait. */
-  #reserve(account: string, perSecond: number | undefined, waitMaxMs: number): number {
+  #reserve(account: string, perSecond: number | undefined): number {
     if (perSecond === undefined) {
       this.#buckets.delete(account)
       return 0
@@ -54,7 +49,7 @@ export class RateLimiter {
     const before = this.#buckets.get(account) ?? { left: burst, at: now }
     const left = Math.min(burst, before.left + ((now - before.at) * perSecond) / 1_000) - 1
     const delayMs = Math.max(0, Math.ceil((-left * 1_000) / perSecond))
-    if (delayMs > waitMaxMs || -left > WAITING_MAX)
+    if (delayMs > WAIT_MAX_MS || -left > WAITING_MAX)
       throw new ClusterError('RATE_LIMITED', { limit: perSecond, retryAfterMs: delayMs })
     this.#buckets.set(account, { left, at: now })
     return delayMs

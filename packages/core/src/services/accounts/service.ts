@@ -1,12 +1,11 @@
-import type { AccessToken, AccountsApi, AccountView, PinEdit, Scope, Startable } from '@cluster/interface'
+import type { AccessToken, AccountsApi, AccountView, Scope, Startable } from '@cluster/interface'
 import { ADMIN_ACCOUNT, SCOPES } from '@cluster/interface'
 import { lru } from '@cluster/runtime/lru'
 import type { AdminUpload } from '../content/index.ts'
-import type { AccountEdit, AccountRestore, AccountUndo } from '../pins/index.ts'
 import { Accounts } from './admin.ts'
+import { bulkHandlers } from './bulk-handlers.ts'
 import { VersionComparer } from './compare.ts'
 import type { AccountDeps, AccountServiceDeps } from './deps.ts'
-import { accountEdit } from './edit.ts'
 import { adminHistory, type HistoryView } from './history.ts'
 import { requestCleanup } from './leader/cleanup.ts'
 import { NameFollower } from './leader/name-follower.ts'
@@ -14,7 +13,6 @@ import { usageRecount } from './leader/recount.ts'
 import { ChargeSharing } from './leader/sharing.ts'
 import { RequestWatcher } from './leader/watcher.ts'
 import { ProgressReporter } from './progress.ts'
-import { accountRestore, accountUndo } from './restore.ts'
 import { AccountStore } from './store.ts'
 import { TokenUses } from './token-uses.ts'
 import { AccountsUpgrade } from './upgrade.ts'
@@ -28,11 +26,10 @@ const VIEWS_MAX = 10_000
 
 /** Accounts, their tokens and their pin requests (docs/operations/accounts.md). */
 export class AccountService {
-  readonly api: Required<AccountsApi>
+  readonly api: AccountsApi
   readonly progress: ProgressReporter
-  readonly restore: AccountRestore
-  readonly history: HistoryView
-  readonly undo: AccountUndo
+  readonly bulkHandlers: ReturnType<typeof bulkHandlers>
+  readonly historyView: HistoryView
   readonly upload: AdminUpload
   /** The background tasks. There are none if the consensus provider has no accounts. */
   readonly tasks: readonly Startable[]
@@ -49,9 +46,8 @@ export class AccountService {
     const uses = new TokenUses(deps)
     this.api = new Accounts(deps, uses, upgrade)
     this.progress = new ProgressReporter(deps)
-    this.restore = accountRestore(deps)
-    this.history = adminHistory(deps)
-    this.undo = accountUndo(deps)
+    this.bulkHandlers = bulkHandlers(deps)
+    this.historyView = adminHistory(deps)
     this.upload = adminUpload(new AccountRequests(deps, ADMIN_ACCOUNT, SCOPES))
     this.#feed = new RequestFeed(deps)
     this.tasks = deps.consensus.accountLog
@@ -74,11 +70,6 @@ export class AccountService {
     const view = accountView(requests, { feed: this.#feed, running: this.#running })
     this.#views.set(key, view)
     return view
-  }
-
-  /** Edits the administrators' versions together with their own pins. */
-  edit(edit: PinEdit): AccountEdit {
-    return { ...accountEdit(this.#deps, ADMIN_ACCOUNT, edit), isExclusive: false }
   }
 
   uploadViewOf(token: AccessToken): AccountView {

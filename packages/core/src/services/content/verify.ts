@@ -44,7 +44,7 @@ export interface VerifyDeps extends NamedPinDeps {
   readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover' | 'isRepairing'>
   readonly ipfs: Pick<IpfsPort, 'blockGet'>
   readonly checker: Pick<ReplicaChecker, 'check'>
-  readonly remote: Pick<RemotePeers, 'verifyLocal' | 'version'>
+  readonly remote: Pick<RemotePeers, 'verify' | 'version'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
   readonly replicas: Pick<ReplicaObserver, 'survey'>
   readonly adminStates: Pick<AdminStates, 'peers'>
@@ -82,7 +82,9 @@ export async function* verifyAll(
   const call = async (peer: PeerId, to: AbortOptions): Promise<PinsetCheck> => {
     try {
       if (peer === self) return await verifyHere(deps, wanted, to)
-      return await callWhileResponsive(deps, peer, to, (watched) => remote.verifyLocal(peer, wanted, watched))
+      return await callWhileResponsive(deps, peer, to, (watched) =>
+        remote.verify(peer, { cid, isWhole: wanted.isWhole === true }, watched),
+      )
     } catch (err) {
       to.signal?.throwIfAborted()
       return failedCheck(peer, err)

@@ -1,11 +1,15 @@
 import {
   type AbortOptions,
+  ADMIN_ACCOUNT,
   assertNotDiverged,
   type ChangeOptions,
   type CidText,
   ClusterError,
+  type NameTarget,
   type Pin,
   type PinListOptions,
+  type PinOptions,
+  pinOf,
   type ResolveOptions,
   type SizedPin,
   type StateChange,
@@ -17,9 +21,11 @@ import { listWithVersions, showAllNames, showNames } from '../../common/named-pi
 import type { Provenance } from '../../storage/search/mark.ts'
 import { pathSearch } from '../../storage/search/policy.ts'
 import { conditionAskedBy, type StatusService } from '../status/index.ts'
+import { backupOf } from './bulk/restore.ts'
 import type { BulkDeps, ExpiryDeps } from './deps.ts'
 import { unpinExpired } from './expiry/expiry.ts'
 import { Merges } from './merge.ts'
+import { resolveName } from './names.ts'
 import { pinCid, planPin, withFactors } from './pin.ts'
 import { replacePin } from './replacement.ts'
 import { pinAllNodes } from './shards/dag-nodes.ts'
@@ -42,14 +48,14 @@ export class PinService {
     this.#merges = new Merges(deps)
   }
 
-  async get(cid: CidText): Promise<SizedPin> {
+  async pinGet(cid: CidText): Promise<SizedPin> {
     if (this.#deps.policy.isInFirstSync()) await untilKnown(this.#deps, cid)
     const pin = await this.#deps.state.get(cid)
     if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
     return showNames(this.#deps, await this.#deps.capacity.sizes.ofPin(pin))
   }
 
-  async *list(filter: number, options: PinListOptions = {}): AsyncIterable<readonly SizedPin[]> {
+  async *pins(filter: number, options: PinListOptions = {}): AsyncIterable<readonly SizedPin[]> {
     const { status, capacity } = this.#deps
     if (this.#deps.policy.isInFirstSync()) await this.#deps.policy.catchUp(options)
     const condition = conditionAskedBy(options)
@@ -83,9 +89,32 @@ export class PinService {
     return pinCid(this.#deps, this.#deps.placement.asRequested(pin), options)
   }
 
-  /** Returns the pin that `pin` would write. */
-  async plan(pin: Pin, options?: AbortOptions): Promise<Pin> {
+  async pinPath(path: string, wanted: PinOptions, options?: ChangeOptions): Promise<Pin> {
+    return this.pin(pinOf(await this.#search(path, options), wanted), options)
+  }
+
+  async pinDryRun(pin: Pin, options?: AbortOptions): Promise<Pin> {
     return (await planPin(this.#deps, pin, options)).pin
+  }
+
+  async pinPathDryRun(path: string, wanted: PinOptions, options?: AbortOptions): Promise<Pin> {
+    return this.pinDryRun(pinOf(await this.#search(path, options), wanted), options)
+  }
+
+  async unpinPath(path: string, options?: ChangeOptions): Promise<Pin> {
+    return this.unpin(await this.#search(path, options), options)
+  }
+
+  #search(path: string, options?: AbortOptions): Promise<CidText> {
+    return this.resolve(path, { ...options, searches: true })
+  }
+
+  resolveName(name: string, options?: AbortOptions): Promise<NameTarget> {
+    return resolveName(this.#deps, ADMIN_ACCOUNT, [name], options)
+  }
+
+  backup(options?: AbortOptions): AsyncIterable<string> {
+    return backupOf(this.#deps, options)
   }
 
   /** Fills in the cluster's replication factors. Throws PIN_INVALID. */

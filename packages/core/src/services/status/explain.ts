@@ -16,9 +16,9 @@ import {
   type TrackerExplanation,
   TrackerStatus,
 } from '@cluster/interface'
+import type { LocalExplanation } from '@cluster/interface/api'
 import { callAll, within } from '@cluster/runtime'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
-import type { LocalExplanation } from '../../common/rpc/pin-explanation.ts'
 import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { ControlledTracker } from '../../storage/tracker/controlled-tracker.ts'
 import { type StatusQueryDeps, statusOnAll } from './status.ts'

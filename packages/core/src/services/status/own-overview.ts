@@ -15,9 +15,11 @@ import { type Space, spaceOf } from '../../capacity/space.ts'
 import { Cached } from '../../common/cached.ts'
 import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 import type { IpfsPort } from '../../common/ipfs/index.ts'
-import { OVERVIEW_ALERTS_MAX } from '../../common/rpc/peer-overview.ts'
 import type { HostInfo, OwnIdentity } from '../../membership/peers/index.ts'
 import type { ControlledTracker } from '../../storage/tracker/controlled-tracker.ts'
+
+/** Peers of 1.3.0 refuse an overview with more. */
+const OVERVIEW_ALERTS_MAX = 100
 
 export interface OwnOverviewDeps {
   readonly self: PeerId

@@ -12,16 +12,17 @@ import {
   type PeerWork,
   type Pin,
   type PinExplanation,
+  type ReplicaHealth,
   type StateAge,
   type StatusFilter,
   TrackerStatus,
 } from '@cluster/interface'
+import type { LocalExplanation } from '@cluster/interface/api'
 import type { Evaluation } from '@cluster/interface/health'
 import type { Capacity } from '../../capacity/capacity.ts'
 import type { Reads } from '../../common/consensus.ts'
 import { untilKnown } from '../../common/first-sync.ts'
 import { showAllNames, showNames } from '../../common/named-pins.ts'
-import type { LocalExplanation } from '../../common/rpc/pin-explanation.ts'
 import type { LocalOption } from '../../common/rpc/remote-peers.ts'
 import type { MonitorService } from '../../membership/monitor/index.ts'
 import type { Placement } from '../../replication/placement/index.ts'
@@ -40,7 +41,7 @@ export type StatusDeps = ExplainDeps &
     readonly peerSet: Pick<PeerSet, 'isTrusted'>
     readonly capacity: Pick<Capacity, 'sizes' | 'members'>
     readonly adoption: { readonly alerts: readonly Alert[] } | undefined
-    readonly monitoring: Pick<MonitorService, 'alerts'>
+    readonly monitoring: Pick<MonitorService, 'expiryAlerts'>
     readonly placement: Pick<Placement, 'repair' | 'repairAll' | 'reconciler'>
   }
 
@@ -73,18 +74,22 @@ export class StatusService {
     return this.#deps.replicas.isDistrusted
   }
 
+  replicaHealth(options?: AbortOptions): Promise<ReplicaHealth> {
+    return this.health.refresh(options)
+  }
+
   stateAge(): StateAge {
     return this.#deps.consensus.stateAge()
   }
 
-  async ofPin(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
+  async status(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
     if (this.#deps.policy.isInFirstSync()) await untilKnown(this.#deps, cid, options)
     const named = await showNames(this.#deps, await statusOfCid(this.#deps, cid, options), options)
     const info = await this.#deps.capacity.sizes.ofStatus(named)
     return options.local ? info : withReplicas(this.#deps, this.health, info, options)
   }
 
-  async *ofAllPins(
+  async *statusAll(
     filter: StatusFilter,
     options: LocalOption & { withReplication?: boolean } = {},
   ): AsyncIterable<readonly GlobalPinInfo[]> {
@@ -132,14 +137,17 @@ export class StatusService {
     return this.#overview.here(this.ofPeer(), options)
   }
 
+  /** The health conditions of the cluster and of this peer. Unlike `overview`, it is cheap enough for every peer to poll. */
   conditions(options?: AbortOptions): Promise<Evaluation> {
     return this.#overview.conditions(this.ofPeer(), options)
   }
 
+  /** The peers whose ping has expired. Unlike `overview`, this calls none of them. */
   unreachablePeers(): readonly PeerId[] {
     return this.#overview.unreachablePeers()
   }
 
+  /** Counts this peer's pending IPFS operations. */
   work(): Promise<PeerWork> {
     return this.#deps.tracker.work()
   }
@@ -148,8 +156,8 @@ export class StatusService {
   alerts(): readonly Alert[] {
     const { monitoring } = this.#deps
     const own = this.#lastingAlerts()
-    if (own.length === 0) return monitoring.alerts()
-    return [...own, ...monitoring.alerts()].sort((a, b) => Number(b.triggeredAt - a.triggeredAt))
+    if (own.length === 0) return monitoring.expiryAlerts()
+    return [...own, ...monitoring.expiryAlerts()].sort((a, b) => Number(b.triggeredAt - a.triggeredAt))
   }
 
   /** The alerts that last as long as their cause, unlike those about expired metrics. */

@@ -1,8 +1,8 @@
 import {
   type AddOptions,
-  type ClusterApi,
   millisOf,
   nanosOf,
+  type Operations,
   PinKey,
   PinType,
   pinOf,
@@ -24,7 +24,7 @@ const fixedFor = (kind: string) => ({
 async function start(kind: string) {
   const { cluster } = await virtualPeer()
   const alice = kind.includes('account') ? await account(cluster, 'alice') : undefined
-  const api: ClusterApi = alice ?? cluster
+  const api: Operations = alice ?? cluster
   const add = async (options: Partial<AddOptions>, text = 'report') => {
     const outputs = await run(
       collect(api.add(upload(file('a', text)), addOptions({ name: 'first', ...fixedFor(kind), ...options }))),

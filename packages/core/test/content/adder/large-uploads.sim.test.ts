@@ -2,9 +2,9 @@ import { keyOf } from '@cluster/connector-kit'
 import {
   type AddOptions,
   type Block,
-  type ClusterApi,
   ClusterError,
   type IpfsConnector,
+  type Operations,
   TrackerStatus,
   type UploadPart,
 } from '@cluster/interface'
@@ -70,7 +70,7 @@ function writesOf({ deps }: World['first']) {
 }
 
 interface Attempt {
-  readonly through?: ClusterApi
+  readonly through?: Operations
   readonly options?: Partial<AddOptions>
   /** The client stops after this many bytes. */
   readonly stopsAt?: number

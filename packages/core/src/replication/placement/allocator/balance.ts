@@ -43,7 +43,7 @@ export class Balance {
   }
 
   /** The load of each peer, initially and after the moves planned so far. */
-  get shares(): readonly Required<PeerShare>[] {
+  get shares(): readonly PeerShare[] {
     return [...this.#loads].map(([peer, { pins: planned, bytes: plannedBytes }]) => ({
       peer,
       ...(this.#facts.loads.get(peer) ?? NO_LOAD),

@@ -38,7 +38,7 @@ export interface RebalancePlan {
   readonly count: number
   readonly bytes: number
   readonly transfers: readonly Transfer[]
-  readonly peers: readonly Required<PeerShare>[]
+  readonly peers: readonly PeerShare[]
   /** Pins that would also have to move to reach a balance, but whose target peers have no room for them. */
   readonly stuck: BlockedPins
 }

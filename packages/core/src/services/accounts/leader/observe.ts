@@ -225,7 +225,7 @@ function findingOf(watched: Watched, confirmed: Progress | undefined): Finding {
 /** An administrator has added this CID in shards. The cluster's own add has established its size. */
 async function ofSharded(deps: AccountDeps, { cid, mode }: StoredRequest, options: AbortOptions): Promise<Finding> {
   const { status, ipfs, clock } = deps
-  const { replication, size } = await status.ofPin(cid, options)
+  const { replication, size } = await status.status(cid, options)
   if (replication?.status !== 'pinned') return { status: 'pinning' }
   if (mode === 'recursive') return { status: 'pinned', size }
   // If the root cannot be read, the next round tries again.

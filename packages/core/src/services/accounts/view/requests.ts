@@ -72,16 +72,16 @@ type PlanOptions = { isDryRun?: boolean | undefined; allocations?: readonly Peer
 export class AccountRequests implements RequestApi {
   readonly deps: AccountDeps
   readonly name: string
-  readonly #scopes: readonly Scope[]
+  readonly scopes: readonly Scope[]
 
   constructor(deps: AccountDeps, name: string, scopes: readonly Scope[]) {
     this.deps = deps
     this.name = name
-    this.#scopes = scopes
+    this.scopes = scopes
   }
 
   has(scope: Scope): boolean {
-    return this.#scopes.includes(scope) || this.#scopes.includes('admin')
+    return this.scopes.includes(scope) || this.scopes.includes('admin')
   }
 
   /** Throws SCOPE_MISSING. */
@@ -90,9 +90,13 @@ export class AccountRequests implements RequestApi {
     if (scope !== undefined) throw new ClusterError('SCOPE_MISSING', { scope })
   }
 
-  /** Checks the scopes, and waits until this peer can answer. Throws ACCOUNT_NOT_FOUND. */
   async begin(scopes: readonly Scope[], options: AbortOptions): Promise<void> {
     this.need(...scopes)
+    await this.ready(options)
+  }
+
+  /** Waits until this peer can answer. Throws ACCOUNT_NOT_FOUND. */
+  async ready(options: AbortOptions = {}): Promise<void> {
     await this.deps.whenReadable(options)
     if (this.deps.store.find(this.name) !== undefined) return
     await this.deps.policy.catchUp(options)
@@ -100,7 +104,7 @@ export class AccountRequests implements RequestApi {
   }
 
   async account(options: AbortOptions = {}): Promise<Account> {
-    await this.begin([], options)
+    await this.ready(options)
     return accountOf(this.deps, this.deps.store.account(this.name))
   }
 

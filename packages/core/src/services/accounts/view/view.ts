@@ -1,6 +1,7 @@
 import { isReadable, requestsByCid, type StoredRequest } from '@cluster/accounts'
 import {
   type AbortOptions,
+  type AccountHandlers,
   type AccountView,
   type ChangeOptions,
   type CidText,
@@ -12,8 +13,10 @@ import {
   PinType,
   pinOf,
   type ResolveOptions,
+  type Scope,
   withNamedPins,
 } from '@cluster/interface'
+import { missingScope, type Operation, withRefusals } from '@cluster/interface/api'
 import { parseCid } from '@cluster/interface/forms'
 import { RPC_PROTOCOL } from '../../../membership/peers/index.ts'
 import { catchUpIfNew } from '../../../storage/search/mark.ts'
@@ -31,31 +34,20 @@ import type { AccountRequests } from './requests.ts'
 import { accountSites } from './sites.ts'
 import { decodableOnly, prompt, promptSources, type RunningBytes, upload } from './uploads.ts'
 
-const adminOnly = (): never => {
-  throw new ClusterError('SCOPE_MISSING', { scope: 'admin' })
-}
+const lacking = (scope: Scope | undefined) => scope && new ClusterError('SCOPE_MISSING', { scope })
 
-/** The mandatory methods of `ClusterApi` that are not for accounts. Its optional ones are simply absent. */
-const ADMIN_ONLY = {
-  peerStatus: adminOnly,
-  peerAdd: adminOnly,
-  peerRemove: adminOnly,
-  explain: adminOnly,
-  recover: adminOnly,
-  recoverAll: adminOnly,
-  repoGc: adminOnly,
-  repoStat: adminOnly,
-  connectGraph: adminOnly,
-  alerts: adminOnly,
-  bandwidth: adminOnly,
-  metrics: adminOnly,
-  metricNames: adminOnly,
-} satisfies Partial<ClusterApi>
-
+/** Each operation needs the access that it declares. A view serves none that is for administrators, not even to them. */
 export function accountView(
   requests: AccountRequests,
   { feed, running }: { readonly feed: RequestFeed; readonly running: RunningBytes },
 ): AccountView {
+  const handlers = accountHandlers(requests, feed, running)
+  const refusalOf = ({ access }: Operation) =>
+    lacking(access === 'admin' || access === 'open' ? 'admin' : missingScope(access, requests.scopes))
+  return { ...withRefusals(handlers, refusalOf), requests }
+}
+
+function accountHandlers(requests: AccountRequests, feed: RequestFeed, running: RunningBytes): AccountHandlers {
   const { deps, name } = requests
   const { self, version, pins, consensus } = deps
   const id: ClusterApi['id'] = async () => ({
@@ -71,11 +63,9 @@ export function accountView(
     peername: PEER_NAME,
   })
   return {
-    ...ADMIN_ONLY,
     ...reads(requests),
     ...writes(requests),
     ...downloads(requests),
-    requests,
     sites: accountSites(requests),
     id,
     async *peers() {
@@ -85,10 +75,7 @@ export function accountView(
     stateAge: () => consensus.stateAge(),
     readBarrier: (options) => pins.readBarrier(options),
     resolve: (path, options) => resolvePath(requests, path, options),
-    changes(options = {}) {
-      requests.need('read')
-      return feed.read(requests, options)
-    },
+    changes: (options = {}) => feed.read(requests, options),
     add: (sources, addOptions, options = {}) =>
       upload(requests, running, { addOptions, options }, (own, owner) =>
         add(deps, promptSources(sources, deps.clock), own, { ...options, owner }),
@@ -98,26 +85,27 @@ export function accountView(
         addCar(deps, prompt(car, deps.clock), own, { ...options, owner: decodableOnly(owner, 'the CAR file') }),
       ),
     async missingBlocks(blocks, options = {}) {
-      await requests.begin(['add'], options)
+      await requests.ready(options)
       return deps.mustSendAll.has(name) ? blocks.map(({ cid }) => cid) : deps.sender.missingBlocks(blocks, options)
     },
     addBlocks: (parts, addOptions, options = {}) =>
       upload(requests, running, { addOptions, options }, (own, owner) =>
         addBlocks(deps, prompt(parts, deps.clock), own, { ...options, owner: decodableOnly(owner, 'the upload') }),
       ),
-    history: (options) => accountHistory(requests).entries(options),
+    history: (options) => accountHistory(requests).history(options),
     operations: (options) => accountHistory(requests).operations(options),
     async *undo(operation, options = {}) {
-      await requests.begin(['pin', 'unpin'], options)
+      await requests.ready(options)
       yield* undoOperation(deps, operation, options, { ...accountUndo(deps, name), isExclusive: true })
     },
     async *editPins(selection, edit, options = {}) {
-      // The results list pins, and an expiry removes them.
-      await requests.begin(['pin', 'unpin', 'read'], options)
+      // The results list pins.
+      requests.need('read')
+      await requests.ready(options)
       yield* editPins(deps, { selection, edit }, options, { ...accountEdit(deps, name, edit), isExclusive: true })
     },
     async *bulk(changes, options = {}) {
-      await requests.begin(requests.has('unpin') ? [] : ['pin'], options)
+      await requests.ready(options)
       const purges = options.purges === true || !requests.holdsRemovals(options)
       yield* applyChanges(deps, changes, { ...options, purges }, bulkSteps(requests))
     },
@@ -137,7 +125,7 @@ function reads(requests: AccountRequests): Pick<ClusterApi, 'pins' | 'pinGet' | 
   const { deps, name } = requests
   async function* listed({ after, skip = 0, signal }: PinListOptions): AsyncGenerator<readonly Shown[]> {
     const options = signal ? { signal } : {}
-    await requests.begin(['read'], options)
+    await requests.ready(options)
     let left = skip
     for await (const chunk of requestsByCid(deps.store.rows, name, { after, ...options })) {
       const shown: Shown[] = []
@@ -152,18 +140,18 @@ function reads(requests: AccountRequests): Pick<ClusterApi, 'pins' | 'pinGet' | 
   return {
     async *pins(filter, options = {}) {
       // Replica counts describe the combined pin, which others may have a share in.
-      if (conditionAskedBy(options) !== undefined) adminOnly()
+      if (conditionAskedBy(options) !== undefined) throw lacking('admin')
       for await (const chunk of listed(options))
         if (filter === 0 || (filter & PinType.data) !== 0)
           yield chunk.map(({ request, names }) => withNamedPins(pinOfRequest(request), names))
     },
     async pinGet(cid, options = {}) {
-      await requests.begin(['read'], options)
+      await requests.ready(options)
       const request = await own(requests, cid, options)
       return withNamedPins(pinOfRequest(request), await requests.namesOf(request, options))
     },
     async status(cid, options = {}) {
-      await requests.begin(['read'], options)
+      await requests.ready(options)
       const { mode } = options
       const request =
         mode === undefined
@@ -194,22 +182,19 @@ type Writes = Pick<ClusterApi, 'pin' | 'pinPath' | 'pinDryRun' | 'pinPathDryRun'
 
 function writes(requests: AccountRequests): Writes {
   const { deps } = requests
-  const resolve = (scope: 'pin' | 'unpin', path: string, options: AbortOptions = {}) => {
-    requests.need(scope)
-    return resolvePath(requests, path, { ...options, searches: true })
-  }
+  const resolve = (path: string, options?: AbortOptions) => resolvePath(requests, path, { ...options, searches: true })
   const pin = async (wanted: Pin, options: ChangeOptions = {}) => {
-    await requests.begin(['pin'], options)
+    await requests.ready(options)
     await catchUpIfNew(deps, wanted.cid, options)
     return requests.shown(pinOfRequest((await requests.mergePlain(wanted, options)).request), wanted)
   }
   const pinDryRun = async (wanted: Pin, options: AbortOptions = {}) => {
-    await requests.begin(['pin'], options)
+    await requests.ready(options)
     const { request } = await requests.planPlain(wanted, { ...options, isDryRun: true })
     return requests.shown(pinOfRequest(request), wanted)
   }
   const unpin = async (cid: CidText, options: ChangeOptions = {}) => {
-    await requests.begin(['unpin'], options)
+    await requests.ready(options)
     await deps.policy.catchUp(options)
     const shown = await own(requests, cid, options)
     const { removed, version } = await requests.toUnpin(cid, options)
@@ -224,19 +209,16 @@ function writes(requests: AccountRequests): Writes {
     pin,
     pinDryRun,
     unpin,
-    pinPath: async (path, wanted, options) => pin(pinOf(await resolve('pin', path, options), wanted), options),
-    pinPathDryRun: async (path, wanted, options) =>
-      pinDryRun(pinOf(await resolve('pin', path, options), wanted), options),
-    unpinPath: async (path, options) => unpin(await resolve('unpin', path, options), options),
+    pinPath: async (path, wanted, options) => pin(pinOf(await resolve(path, options), wanted), options),
+    pinPathDryRun: async (path, wanted, options) => pinDryRun(pinOf(await resolve(path, options), wanted), options),
+    unpinPath: async (path, options) => unpin(await resolve(path, options), options),
   }
 }
 
-function downloads(
-  requests: AccountRequests,
-): Required<Pick<ClusterApi, 'resolveName' | 'fileAt' | 'dagAt' | 'entriesAt'>> {
+function downloads(requests: AccountRequests): Pick<ClusterApi, 'resolveName' | 'fileAt' | 'dagAt' | 'entriesAt'> {
   const { deps } = requests
   const ownPath = async (path: string, options: AbortOptions = {}): Promise<string> => {
-    await requests.begin(['read'], options)
+    await requests.ready(options)
     const [, namespace, root = '', ...rest] = (await ipfsPathOf(deps, requests.name, path, options)).split('/')
     const cid = namespace === 'ipns' ? await deps.ipfs.resolve(`/ipns/${root}`, options) : parseCid(root).toString()
     const found = await requests.allFor(cid, options)
@@ -246,7 +228,7 @@ function downloads(
   }
   return {
     async resolveName(name, options = {}) {
-      await requests.begin(['read'], options)
+      await requests.ready(options)
       return resolveName(deps, requests.name, [name], options)
     },
     fileAt: async (path, options) => fileAt(deps, await ownPath(path, options), options),

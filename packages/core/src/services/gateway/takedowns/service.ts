@@ -105,7 +105,10 @@ export class TakedownService implements TakedownApi {
     return [...blocks, ...currentLists(await listRecords(state, 'list', options))].map(takedownOf)
   }
 
-  async block(input: string, options: { readonly reason?: string } & ChangeOptions = {}): Promise<Takedown> {
+  async block(
+    input: string,
+    options: { readonly reason?: string | undefined } & ChangeOptions = {},
+  ): Promise<Takedown> {
     const path = parseBlockedPath(input)
     const given = options.reason?.toWellFormed()
     if (given !== undefined && given.length > REASON_MAX)

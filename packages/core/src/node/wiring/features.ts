@@ -1,0 +1,32 @@
+import { ADMIN_ACCOUNT, type Operations } from '@cluster/interface'
+import { contentHandlers } from '../../services/content/index.ts'
+import { ipfsPathOf } from '../../services/pins/index.ts'
+import { purgeAll } from '../../storage/history/purge.ts'
+import type { MembershipParts } from './membership.ts'
+import type { ServiceParts } from './services/services.ts'
+import type { StorageParts } from './storage.ts'
+
+/** The objects whose methods are the handlers of operations. */
+export function featuresOf(parts: ServiceParts & Pick<MembershipParts, 'invitations'> & Pick<StorageParts, 'sender'>) {
+  const { placement, accounts, bulkDeps, undoDeps } = parts
+  return [
+    parts.peers,
+    parts.invitations,
+    parts.monitoring,
+    parts.status,
+    parts.pins,
+    placement,
+    placement.moveControl,
+    accounts,
+    accounts.bulkHandlers,
+    accounts.historyView,
+    { purge: (options) => purgeAll(undoDeps, options) } satisfies Partial<Operations>,
+    contentHandlers({
+      ...parts,
+      upload: accounts.upload,
+      ipfsPathOf: (path, options) => ipfsPathOf(bulkDeps, ADMIN_ACCOUNT, path, options),
+    }),
+  ] as const
+}
+
+export type Features = ReturnType<typeof featuresOf>
