@@ -67,7 +67,7 @@ describe('pin import', () => {
     const marked = { timestamp: SECOND, metadata: { 'pin-search': 'auto' } }
     const sent = [{ timestamp: SECOND }, marked, {}].map((pin) => newOptionsOf({ ...pinOf(A), ...pin }).metadata)
     expect(sent).toEqual([{ 'pin-search': 'never' }, {}, {}])
-    // Like earlier releases, this cluster has no bulk route, and would store the key.
+    // Like Go, this cluster has no bulk route, and would store the key.
     const { api, run } = await importing(lineOf(A, { timestamp: SECOND }))
     await run()
     expect(api.pinset.get(A)?.metadata).toEqual({})

@@ -182,10 +182,12 @@ describe.each(['pin ls', 'status'])('%s', (command) => {
   })
 })
 
-it('a search fails if the peer ignores it', async () => {
+it('a search fails if the peer lists what does not match', async () => {
   const { session } = await setUp('Tax return 2025', 'photos')
   const unfiltered = session.client.allocations(PinType.all)
-  await expect(Array.fromAsync(checkSearch(unfiltered, { search: 'tax' }))).rejects.toThrow('ignores --search')
+  await expect(Array.fromAsync(checkSearch(unfiltered, { search: 'tax' }))).rejects.toThrow(
+    'matches --search inside CIDs',
+  )
 })
 
 it('an import neither copies nor compares a borrowed name', () => {

@@ -222,7 +222,7 @@ describe('parameters', () => {
     })
   })
 
-  test('of a version go with a format that earlier peers refuse', () => {
+  test('of a version go with a format that Go peers refuse', () => {
     const options = { format: 'car', keep: 'inherit', isIncomplete: true, ifCurrent: CID } as const
     const query = queryText(addOptionEntries(options)).slice(1)
     expect(query).toContain('format=car-version')

@@ -1,8 +1,5 @@
-import { once } from 'node:events'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { ClusterError } from '@cluster/interface'
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { createClient as createBrowserClient } from '../src/client/browser.ts'
 import { createClient } from '../src/client/index.ts'
 import { busyCluster, CID, OPERATION, OTHER, STEP } from './busy-cluster.ts'
@@ -33,22 +30,6 @@ describe('a restore', () => {
     const steps = createBrowserClient({ host: url }).restore(backup())
     await expect(Array.fromAsync(steps)).rejects.toMatchObject({ status, code: err.code })
   })
-
-  test.each([{ maxRemovals: 0 }, { replicationMin: 1 }, { replicationMax: 1 }])(
-    'with %o is not sent to an older release, which would ignore it',
-    async (options) => {
-      const asked: unknown[] = []
-      const older = createServer((req, res) => {
-        asked.push(req.method)
-        res.writeHead(404).end()
-      })
-      await once(older.listen(0, '127.0.0.1'), 'listening')
-      onTestFinished(() => void older.close())
-      const client = createClient({ host: `127.0.0.1:${(older.address() as AddressInfo).port}` })
-      await expect(Array.fromAsync(client.restore(backup(), options))).rejects.toMatchObject({ status: 501 })
-      expect(asked).toEqual(['GET'])
-    },
-  )
 })
 
 describe('the history', () => {

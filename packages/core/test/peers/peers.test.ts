@@ -313,7 +313,7 @@ describe('the connection graph', () => {
   it('has the links of the other peers while one peer hangs', async () => {
     world = await World.start(3)
     world.frozen.add(PEERS[2])
-    // This peer acts like a Go peer or an earlier release.
+    // This peer acts like a Go peer.
     const second = world.peer(1)
     second.local = {
       ...second.local,
