@@ -53,6 +53,8 @@ it('peers that are upgraded together go on without an old one that returns, unti
   await first.pin('later')
   const listed = await Array.fromAsync(first.running.cluster.peers())
   expect(listed.find(({ id }) => id === last.id)?.error).toContain(refusalOf(last))
+  const { conditions } = await first.running.cluster.overview()
+  expect(conditions).toContainEqual(expect.objectContaining({ peer: last.id, fix: 'Upgrade it.' }))
   expect(await state.get(cidOf('after'))).toBeUndefined()
 
   await last.stop()

@@ -1,5 +1,6 @@
 /** The tests of the conditions that compare several peers. */
 
+import { ClusterError } from '../errors.ts'
 import { count, type HealthFacts, lacksLeader, listOf, nameIn, quorumOf } from './facts.ts'
 import type { Occurrence } from './rule.ts'
 
@@ -18,7 +19,12 @@ export function peersDown(facts: HealthFacts): Result {
   const down = [...new Set([...unreachable.map(({ peer }) => peer), ...absent])]
   // A peer that has not been ready yet exchanges no pings, so it sees nobody as down.
   if (down.length === 0 && !peers.some(({ status }) => status?.ready)) return undefined
-  return down.map((peer) => ({ summary: `${nameIn(facts, peer)} is unreachable`, peer }))
+  return down.map((peer) => {
+    const { message } = new ClusterError('OLD_RELEASE', { peers: [peer] })
+    return unreachable.some(({ error }) => error === message)
+      ? { summary: `${nameIn(facts, peer)} runs a release before 1.3.0, and counts as down`, fix: 'Upgrade it.', peer }
+      : { summary: `${nameIn(facts, peer)} is unreachable`, peer }
+  })
 }
 
 export function noLeader(facts: HealthFacts): Result {
