@@ -381,7 +381,7 @@ describe('a bulk change', () => {
     const { cluster } = peers.at(peers.at(0).raft.isLeader ? 1 : 0)
     const plan = () => peers.all(cluster.bulk(each<BulkChange>([{ type: 'unpin', cid: a }]), { isDryRun: true }))
     expect(await plan()).toMatchObject([{ what: '' }])
-    peers.unknown.add('Consensus.Features')
+    peers.unknown.add('Consensus.Features').add('Consensus.ClusterID')
     // Without connection events, a recorded release holds for a minute.
     await peers.clock.advance(60_000)
     expect(await plan()).toMatchObject([{ what: 'no undo' }])
