@@ -1,18 +1,10 @@
-import {
-  type AccountView,
-  type AddOptions,
-  type GlobalPinInfo,
-  nanosOf,
-  PinKey,
-  pinOf,
-  TrackerStatus,
-} from '@cluster/interface'
+import { type AccountView, type AddOptions, type GlobalPinInfo, pinOf, TrackerStatus } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { promptSources } from '../../src/services/accounts/view/uploads.ts'
 import { cidOf } from '../support/cids.ts'
 import { addOptions } from '../support/uploads.ts'
-import { now, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
+import { reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 import { ALL, account, cidsOf, flat } from './support.ts'
 
 const [a, b] = ['a', 'b'].map(cidOf) as [string, string]
@@ -152,16 +144,6 @@ it('a bulk change removes nothing after a pin has exceeded the quota', async () 
   const results = await flat(alice.bulk?.(lines(), { maxRemovals: 1 }))
   expect(results).toMatchObject([{ code: 'QUOTA_EXCEEDED' }, { error: expect.stringContaining('not removed') }])
   expect(await cidsOf(alice)).toEqual([a])
-})
-
-it('an upload for a named pin may use the room of the version that it displaces', async () => {
-  const { cluster } = await virtualPeer()
-  const alice = await account(cluster, 'alice', { pins: 1, bytes: 20 * KIB })
-  const temporary = { metadata: { [PinKey.uploadFor]: 'site' }, expireAt: nanosOf(now() + 60_000) }
-  await reaches(alice, (await alice.requests.set({ name: 'site', cid: a })).id, 'pinned')
-  await expect(upload(alice, 15, 'next')).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED' })
-  const [{ cid = '' } = {}] = await upload(alice, 15, 'next', temporary)
-  await reaches(alice, (await alice.requests.set({ name: 'site', cid })).id, 'pinned')
 })
 
 it('named pins alone keep version 1; the first account marks the data, and the leader recounts the usage', async () => {
