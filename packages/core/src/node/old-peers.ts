@@ -47,8 +47,11 @@ export function withoutOldPeers(network: ClusterNetwork, releases: Releases): Cl
           return service.beforeCall?.(call)
         },
       }),
-    // It can neither lead nor elect a leader. `replicationGuard` keeps the log from it.
+    // It can neither lead nor elect a leader. `replicationGuard` keeps the log from it until it has answered.
     raftTransport: withMethods(raftTransport, {
+      send(request) {
+        if (!releases.isOld(request.to)) raftTransport.send(request)
+      },
       onRequest: (handle) =>
         raftTransport.onRequest((request, payload) =>
           releases.isOld(request.from) ? Promise.resolve(undefined) : handle(request, payload),
