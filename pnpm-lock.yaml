@@ -721,9 +721,6 @@ importers:
 
   packages/host:
     dependencies:
-      '@chainsafe/as-chacha20poly1305':
-        specifier: ^0.1.0
-        version: 0.1.0
       '@chainsafe/libp2p-noise':
         specifier: ^17.0.0
         version: 17.0.0

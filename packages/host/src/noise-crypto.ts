@@ -9,25 +9,14 @@ import {
   type KeyObject,
   randomBytes,
 } from 'node:crypto'
-import { ChaCha20Poly1305, newInstance } from '@chainsafe/as-chacha20poly1305'
 import { type ICryptoInterface, noise, pureJsCrypto } from '@chainsafe/libp2p-noise'
 import { Uint8ArrayList } from 'uint8arraylist'
-import { inPlaceDecryption } from './chacha-in-place.ts'
 
 type Bytes = Uint8Array | Uint8ArrayList
 
 const ALGORITHM = 'chacha20-poly1305'
 const TAG_BYTES = 16
 const OPTIONS = { authTagLength: TAG_BYTES }
-
-/**
- * Messages of at least this size use OpenSSL. For shorter ones, such as a raft log entry, WebAssembly is faster,
- * because OpenSSL needs a new cipher object per message.
- */
-const NATIVE_FROM_BYTES = 1_200
-/** Only messages of at least this size are decrypted in place, so that a peer without bulk traffic need not load it. */
-const IN_PLACE_FROM_BYTES = 32 * 1024
-const wasmCipher = new ChaCha20Poly1305(newInstance())
 
 /**
  * Caches the KeyObject for each key. If Node is given a key as raw bytes, it imports the key again for every message,
@@ -56,10 +45,7 @@ const keyPairOf = (privateKey: Uint8Array) => {
   return { privateKey, publicKey: publicKey.subarray(PUBLIC_PREFIX.length) }
 }
 
-/**
- * Crypto primitives for noise, using OpenSSL or libsodium where they are faster. libp2p-noise also has a native implementation, but it
- * imports the key again for every message.
- */
+/** Crypto primitives for noise, from OpenSSL. libp2p-noise uses OpenSSL too, but imports the key again for every message. */
 export const noiseCrypto: ICryptoInterface = {
   getHKDF: pureJsCrypto.getHKDF,
   hashSHA256: (data) => createHash('sha256').update(data.subarray()).digest(),
@@ -69,7 +55,6 @@ export const noiseCrypto: ICryptoInterface = {
     diffieHellman({ privateKey: privateKeyOf(own), publicKey: publicKeyOf(other) }),
 
   chaCha20Poly1305Encrypt(text, nonce, aad, key) {
-    if (text.byteLength < NATIVE_FROM_BYTES) return wasmCipher.seal(key, nonce, text.subarray(), aad)
     const cipher = createCipheriv(ALGORITHM, keyOf(key), nonce, OPTIONS)
     cipher.setAAD(aad, { plaintextLength: text.byteLength })
     const out = new Uint8ArrayList()
@@ -79,24 +64,9 @@ export const noiseCrypto: ICryptoInterface = {
     return out
   },
 
-  chaCha20Poly1305Decrypt(text, nonce, aad, key, into) {
-    if (text.byteLength < NATIVE_FROM_BYTES) {
-      const opened = wasmCipher.open(key, nonce, text.subarray(), aad, into)
-      if (opened === null) throw new Error('message authentication failed')
-      return opened
-    }
+  chaCha20Poly1305Decrypt(text, nonce, aad, key) {
     const end = text.byteLength - TAG_BYTES
     const parts = partsOf(text instanceof Uint8Array ? text.subarray(0, end) : text.sublist(0, end))
-    const decrypt = end >= IN_PLACE_FROM_BYTES ? inPlaceDecryption() : undefined
-    if (decrypt !== undefined && into?.length === end) {
-      let at = 0
-      for (const part of parts) {
-        into.set(part, at)
-        at += part.length
-      }
-      decrypt(into, text.subarray(end), nonce, aad, key)
-      return into
-    }
     const decipher = createDecipheriv(ALGORITHM, keyOf(key), nonce, OPTIONS)
     decipher.setAAD(aad, { plaintextLength: end })
     decipher.setAuthTag(text.subarray(end))

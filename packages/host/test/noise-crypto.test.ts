@@ -9,15 +9,12 @@ const [key, nonce, extra] = [random.bytes(32), random.bytes(12), new Uint8Array(
 const { chaCha20Poly1305Encrypt: encrypt, chaCha20Poly1305Decrypt: decrypt } = noiseCrypto
 const flat = (bytes: { subarray(): Uint8Array }): Buffer => Buffer.from(bytes.subarray())
 
-it.each([0, 1, 383, 384, 399, 400, 401, 4_096, 65_519])(
-  '%i bytes are encrypted and decrypted as by libp2p-noise',
-  (size) => {
-    const text = random.bytes(size)
-    const sealed = flat(encrypt(text, nonce, extra, key))
-    expect(sealed.equals(flat(pureJsCrypto.chaCha20Poly1305Encrypt(text, nonce, extra, key)))).toBe(true)
-    expect(flat(decrypt(sealed, nonce, extra, key)).equals(text)).toBe(true)
-  },
-)
+it.each([0, 1, 4_096, 65_519])('%i bytes are encrypted and decrypted as by libp2p-noise', (size) => {
+  const text = random.bytes(size)
+  const sealed = flat(encrypt(text, nonce, extra, key))
+  expect(sealed.equals(flat(pureJsCrypto.chaCha20Poly1305Encrypt(text, nonce, extra, key)))).toBe(true)
+  expect(flat(decrypt(sealed, nonce, extra, key)).equals(text)).toBe(true)
+})
 
 it.each([20, 4_000])('%i bytes are rejected if one was modified', (size) => {
   const sealed = flat(encrypt(random.bytes(size), nonce, extra, key))
@@ -34,8 +31,7 @@ it.each([0, 1, 40_000, 65_519, 65_530])(
     const text = random.bytes(65_519)
     const open = (sealed: Uint8Array) => {
       const list = new Uint8ArrayList(Buffer.from(sealed.subarray(0, at)), Buffer.from(sealed.subarray(at)))
-      // libp2p-noise passes this destination, which is a view of the message if that is in one piece.
-      return flat(decrypt(list, nonce, extra, key, list.subarray(0, text.length)))
+      return flat(decrypt(list, nonce, extra, key))
     }
     const sealed = flat(encrypt(text, nonce, extra, key))
     expect(open(sealed).equals(text)).toBe(true)
@@ -44,11 +40,9 @@ it.each([0, 1, 40_000, 65_519, 65_530])(
   },
 )
 
-it('decrypts a large message into the given buffer on x64', () => {
-  const into = new Uint8Array(65_519)
-  const text = random.bytes(into.length)
-  const opened = decrypt(encrypt(text, nonce, extra, key), nonce, extra, key, into)
-  expect([opened === into, flat(opened).equals(text)]).toEqual([process.arch === 'x64', true])
+it.each([0, 1, 15])('%i bytes are rejected, because they cannot hold a tag', (size) => {
+  for (const text of [new Uint8Array(size), new Uint8ArrayList(new Uint8Array(size))])
+    expect(() => decrypt(text, nonce, extra, key)).toThrow()
 })
 
 it('derives the same keys as libp2p-noise', () => {
