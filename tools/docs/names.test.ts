@@ -2,15 +2,16 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { VARIABLES } from '../../apps/service/src/config/environment.ts'
+import { exportsOf, sourceOf } from '../exports/exports.ts'
 import { REPOSITORY_FILES } from '../repository.ts'
 
-/** Checks the commands, flags, settings and directories that the docs name. `tidy.test.ts` checks their links. */
+/** Checks the commands, flags, settings, directories and exports that the docs name. `tidy.test.ts` checks their links. */
 
 const ROOT = join(import.meta.dirname, '../..')
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8')
 
 /** These pages also name what only Go has, and aliases that the help leaves out. */
-const EXEMPT = /internals\/go\/|reference\/(cli|compatibility|deprecations)/
+const EXEMPT = /internals\/go\/|reference\/(cli|compatibility)/
 const pages = REPOSITORY_FILES.filter((file) => /^((packages\/)?README|docs\/.*)\.md$/.test(file) && !EXEMPT.test(file))
 
 const helps = new Map(
@@ -62,7 +63,41 @@ function unknownNames(code: string): string[] {
   ]
 }
 
+const IMPORT = /import (?:type )?\{([^}]*)\} from '(@cluster\/[^']+)'/g
+const TABLE_OF_EXPORTS = /^\| export \|.*\n((?:\|.*\n)+)/gm
+
+/** Returns the names that a page imports, or lists in a table of exports, and that their package does not export. */
+function unknownExports(file: string, page: string): string[] {
+  const imported = [...page.matchAll(IMPORT)].flatMap(([, list = '', specifier = '']) => {
+    const known = exportsOf(sourceOf(ROOT, specifier))
+    return (list.match(/(?<!as )\b(?!(?:type|as) )\w+/g) ?? []).filter((name) => !known.has(name))
+  })
+  const listed = [...page.matchAll(TABLE_OF_EXPORTS)].flatMap(([, rows = '']) => {
+    const { name, exports } = JSON.parse(read(join(file, '../package.json')))
+    const known = Object.keys(exports).map((path) => exportsOf(sourceOf(ROOT, name + path.slice(1))))
+    const cells = rows.match(/^\|[^|]*/gm)?.join() ?? ''
+    return (cells.match(/(?<=[ ,]`(?:new )?)\w+(?=[(<]|`(?! of))/g) ?? []).filter(
+      (word) => !known.some((names) => names.has(word)),
+    )
+  })
+  return [...imported, ...listed]
+}
+
 describe('the docs', () => {
+  it('name only exports that exist', () => {
+    const readmes = REPOSITORY_FILES.filter((file) => /^(packages|apps|examples)\/[^/]+\/README\.md$/.test(file))
+    const unknown = [...pages, ...readmes].flatMap((file) =>
+      unknownExports(file, read(file)).map((name) => `${file}: ${name}`),
+    )
+    expect(unknown).toEqual([])
+  })
+
+  it('would be reported for an unknown export', () => {
+    const page =
+      "import { type Peer, composePeer } from '@cluster/core'\n| export | |\n| `createPeer`, `wire(parts)` | |\n"
+    expect(unknownExports('packages/core/README.md', page)).toEqual(['composePeer', 'wire'])
+  })
+
   it('name only commands, flags, settings and paths that exist', () => {
     const unknown = pages.flatMap((file) =>
       codeOf(read(file)).flatMap((code) => unknownNames(code).map((name) => `${file}: ${name} in ${code}`)),

@@ -18,7 +18,7 @@ it('the README of each package begins with how to install it, and the example of
 it('each package lists its exports by name', () => {
   const vague = packages.filter((name) => {
     const index = readFileSync(join(ROOT, 'packages', name, 'src/index.ts'), 'utf8')
-    return index.replace("export * from './deprecated.ts'", '').includes('export *')
+    return index.includes('export *')
   })
   expect(vague).toEqual([])
 })

@@ -112,7 +112,7 @@ it.each([
 it('accounts rm --force removes nothing if the user declines', async () => {
   const { ctl, seen } = await startApi(() => ({ usage: { pinned: 2, failed: 1 } }))
   fakeTerminal('n')
-  const { code, stderr } = await ctl('accounts remove --force alice')
+  const { code, stderr } = await ctl('accounts rm --force alice')
   expect([code, stderr]).toEqual([1, expect.stringContaining('Remove alice with 3 pin requests')])
   expect(seen).toMatchObject([{ line: 'GET /accounts/alice' }])
 })
@@ -138,7 +138,7 @@ it('requests ls follows cursors, and --limit applies to all pages together', asy
   })
   const first = await ctl('requests ls --limit 1200')
   expect(first.stderr).toContain('--cursor 1200\n')
-  const ids = (first.stdout + (await ctl('requests list --cursor 1200')).stdout).match(/^\d+/gm)
+  const ids = (first.stdout + (await ctl('requests ls --cursor 1200')).stdout).match(/^\d+/gm)
   expect(ids).toEqual(Array.from({ length: 2_500 }, (_, n) => String(n)))
 })
 

@@ -82,7 +82,7 @@ describe('state import', () => {
       entries: [],
       hardState: { term: 1, vote: undefined, group: expect.stringMatching(/^[0-9a-f]{32}$/) },
     })
-    await folder.claim('0123456789abcdef0123456789abcdef')
+    await folder.keepName('0123456789abcdef0123456789abcdef')
     await run(['import', '-f'], line(B, 'nb'))
     expect(await folder.clusterId()).toBeUndefined()
     expect(readdirSync(conf())).toContain('raft.old.0')
@@ -142,7 +142,7 @@ describe('state recover', () => {
   it('keeps the data, makes this peer the only voter, and lets --readmit peers rejoin', async () => {
     await run(['import', '-f'], line(A, 'na'))
     const folder = new RaftFolder(at('raft'))
-    await folder.claim('0123456789abcdef0123456789abcdef')
+    await folder.keepName('0123456789abcdef0123456789abcdef')
     const { code, stderr } = await run(['recover', '-f', '--readmit', OTHER])
     expect(code).toBe(0)
     expect(logOf(stderr)).toEqual([

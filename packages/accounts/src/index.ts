@@ -30,7 +30,7 @@ export {
 export { outdatedByNext, outdatedByUpload, versionsOf } from './displaced.ts'
 export { subjectOfKey } from './keys.ts'
 export { ifSameVersions, ifUnchanged, preconditionOf } from './preconditions.ts'
-export { matchesQuery, queryRequests, type StoredPage } from './query.ts'
+export { queryRequests, type StoredPage } from './query.ts'
 export { bytesFreedBy } from './quota.ts'
 export {
   ACCOUNT_NAME,
@@ -40,7 +40,6 @@ export {
   isListed,
   isPending,
   isReadable,
-  KEEP_MAX,
   type RequestRecord,
   type StoredAccount,
   type StoredRequest,
@@ -52,7 +51,6 @@ export { differingOptions } from './request-commands.ts'
 export { weightOf } from './request-store.ts'
 export {
   expiredRequests,
-  type FormerEntry,
   namesWithHistory,
   ownerNames,
   pendingRequests,

@@ -4,13 +4,13 @@ import { expect, it } from 'vitest'
 import {
   accountLines,
   type Command,
-  matchesQuery,
   parseBackupLine,
   parseCommand,
   queryRequests,
   restoreCommandOf,
   type StoredRequest,
 } from '../src/index.ts'
+import { matchesQuery } from '../src/query.ts'
 import {
   ACCOUNTS,
   type Action,

@@ -27,7 +27,7 @@
  * ```
  */
 
-export { type BlockKey, cidOfKey, keyOf } from '@cluster/connector-kit'
+export { cidOfKey, keyOf } from '@cluster/connector-kit'
 export { Bitswap, type BitswapOptions } from './bitswap.ts'
 export type { BlockSource } from './responder.ts'
 export { PROTOCOL as BITSWAP_PROTOCOL } from './streams.ts'

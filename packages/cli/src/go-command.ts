@@ -13,30 +13,9 @@ export abstract class GoCommand extends Command {
   /** As in Go, a command accepts more arguments than it declares. One that changes something and would ignore them sets this. */
   static override strict = false
 
-  #program: Program | undefined
-
-  /** @deprecated Use `runCommand`, or oclif's static `run`. */
-  async execute(program?: Program): Promise<unknown> {
-    this.#program = program
-    let result: unknown
-    let failure: Error | undefined
-    try {
-      await this.init()
-      result = await this.run()
-    } catch (err) {
-      // The cast is safe: oclif's types only allow an `Error` here, but it handles any thrown value.
-      failure = err as Error
-      await this.catch(failure)
-    } finally {
-      await this.finally(failure)
-    }
-    if (result && this.jsonEnabled()) this.logJson(this.toSuccessJson(result))
-    return result
-  }
-
   /** The program to which the command belongs. */
   protected get program(): Program {
-    const program = this.#program ?? programOf(this.config)
+    const program = programOf(this.config)
     if (program === undefined) throw new Error('this command was run without a program')
     return program
   }

@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { completionScript, type ProgramHelp, SHELLS, type Shell } from '../src/index.ts'
+import { SHELLS } from '../src/completion.ts'
+import { completionScript, type ProgramHelp, type Shell } from '../src/index.ts'
 
 const program: ProgramHelp = {
   name: 'my-tool',

@@ -2,7 +2,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { readSecret, readSecretFiles } from '../src/index.ts'
+import { readSecret } from '../src/index.ts'
+import { readSecretFiles } from '../src/secrets.ts'
 
 let folder: string
 beforeAll(async () => {

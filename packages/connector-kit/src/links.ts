@@ -66,10 +66,6 @@ export const linksOf = (cid: CID, data: Uint8Array): CID[] => {
   return links
 }
 
-/** @deprecated Compare the error's code with IPFS_REJECTED. */
-export const isUndecodable = (message: string): boolean =>
-  /block \w+ (cannot be decoded|has the unknown codec)/.test(message)
-
 /**
  * Large directory blocks are decoded in slices of this size. Decoding one slice occupies the event loop for about 3 ms.
  */

@@ -24,9 +24,8 @@
  */
 
 export { watchClusterName } from './cluster-name.ts'
-export type { CrdtContext } from './context.ts'
 export { CrdtFolder } from './folder.ts'
 export type { GossipHost } from './libp2p-transport.ts'
-export { type CrdtOptions, type CrdtSession, crdtConsensus } from './provider.ts'
-export { type CrdtSettings, crdtInit, crdtSection, crdtSettingsOf, defaultCrdtSettings } from './section.ts'
+export { type CrdtOptions, crdtConsensus } from './provider.ts'
+export { type CrdtSettings, crdtInit, crdtSection, crdtSettingsOf } from './section.ts'
 export { type CrdtInfo, CrdtState, type CrdtStateOptions, importState } from './state.ts'

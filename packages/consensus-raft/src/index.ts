@@ -17,13 +17,12 @@
  */
 
 export { typedPeerId } from '@cluster/peerstore'
-export { type InitPeer, initialVoters, initPeerOf } from './config/init-peerset.ts'
+export { initialVoters, initPeerOf } from './config/init-peerset.ts'
 export { peerIdKey } from './config/peer-id-key.ts'
 export {
   type ConsensusSettings,
   consensusSettingsOf,
   DEFAULT_MAX_VOTERS,
-  defaultConsensusSettings,
   raftInit,
   raftSection,
 } from './config/section.ts'
@@ -46,4 +45,4 @@ export { openRaftSession, type RaftSession, type RaftSessionDeps } from './sessi
 export { leftOutFile } from './start/left-out.ts'
 export { MemoryFolder } from './storage/memory-folder.ts'
 export { quarantineFiles } from './storage/quarantine-files.ts'
-export { type JoinIntent, newClusterId, RaftFolder, type StartRecord } from './storage/raft-folder.ts'
+export { type JoinIntent, RaftFolder, type StartRecord } from './storage/raft-folder.ts'

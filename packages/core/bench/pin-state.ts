@@ -144,7 +144,7 @@ try {
   }
   // Measure a baseline for comparison: plain LevelDB writing the same records in the same order.
   const { encodePinRecord } = await import('../../pinset/src/pin-record.ts')
-  const { cidToBytes } = await import('@cluster/rpc')
+  const { cidToBytes } = await import('@cluster/interface/forms')
   const rawStores = levelStores(join(root, 'raw'))
   await (await rawStores.open()).close()
   const raw = await rawStores.create()

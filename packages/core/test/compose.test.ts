@@ -5,11 +5,11 @@ import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testk
 import { expect, it, onTestFinished } from 'vitest'
 import { peerMethods } from '../src/common/rpc/methods.ts'
 import { createRemotePeers } from '../src/common/rpc/rpc-remote-peers.ts'
-import { type ComposedPeer, composePeer } from '../src/node/compose.ts'
 import { defaultSettings } from '../src/node/default-settings.ts'
 import { MemoryLedger } from '../src/storage/tracker/memory-ledger.ts'
 import { memoryStores } from '../src/testing/index.ts'
 import { cidOf } from './support/cids.ts'
+import { type ComposedPeer, composePeer } from './support/compose.ts'
 import { FakeIpfs } from './support/fake-ipfs.ts'
 import { jsonMetrics, PEERS } from './support/world.ts'
 

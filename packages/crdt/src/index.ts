@@ -30,7 +30,7 @@ export { dotOf } from './dot.ts'
 export type { Level } from './level.ts'
 export { type Delta, deltasByKey, type Element, type KeyDelta, mergeKey, type NodeId } from './merge.ts'
 export { type Overwritten, overwrittenBy } from './overwritten.ts'
-export { type CrdtConfig, defaultCrdtConfig, MerkleCrdt, type MerkleCrdtOptions, VALUE_BYTES_MAX } from './replica.ts'
+export { type CrdtConfig, defaultCrdtConfig, MerkleCrdt, type MerkleCrdtOptions } from './replica.ts'
 export { type Change, type Committed, CrdtStore, type Write } from './store.ts'
 export type { CrdtTransport } from './transport.ts'
 export {

@@ -1,8 +1,7 @@
 import { pinOf } from '@cluster/interface'
-import { csvLine } from '@cluster/interface/csv'
+import { csvLine, usageCsv } from '@cluster/interface/csv'
 import { expect, test } from 'vitest'
 import { csvOf } from '../src/page/pins-csv.ts'
-import { usageCsv } from '../src/usage-csv.ts'
 
 test.each([
   ['a,"b"\nü', '"a,""b""\nü"'],

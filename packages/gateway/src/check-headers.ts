@@ -1,7 +1,7 @@
 import { ENCODED_HEAD_BYTES, isCoding, isEncoded } from './codings.ts'
 import { type HeaderRule, headersFor, parseHeaders } from './headers/rules.ts'
 
-export { asksForPassword, HEADERS_BYTES_MAX } from './headers/rules.ts'
+export { asksForPassword } from './headers/rules.ts'
 
 interface Files {
   readonly paths: readonly string[]

@@ -87,9 +87,3 @@ export const filesDespiteRules = (
   paths: readonly string[],
 ): [path: string, line: number][] =>
   filesMatching(parseRedirects(file).rules?.filter(({ isMeantToHide }) => isMeantToHide) ?? [], paths)
-
-/** Returns the first thing that is wrong with a `_redirects` file, or undefined. `read` is not called for an oversized file. */
-export function redirectsProblem(size: number, read: () => string): string | undefined {
-  const { problem, warnings } = checkRedirects(size, read)
-  return problem ?? warnings[0]
-}

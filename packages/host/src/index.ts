@@ -15,13 +15,12 @@
  */
 
 export { BandwidthCounter } from './bandwidth.ts'
-export { defaultHostConfig, defaultPubSubConfig, type HostConfig, type PubSubConfig } from './config.ts'
-export * from './deprecated.ts'
+export { defaultPubSubConfig, type HostConfig, type PubSubConfig } from './config.ts'
 export { secretFingerprint } from './fingerprint-nonce.ts'
 export { createHost, type HostDeps, startHost } from './host.ts'
 export { instanceAgent, onDuplicateIdentity } from './instances.ts'
 export { type JoinCall, type JoinClient, type JoinListener, type JoinRequest, joinClient } from './join-exchange.ts'
-export { type MdnsDeps, MdnsDiscovery } from './mdns.ts'
+export { MdnsDiscovery } from './mdns.ts'
 export { fastNoise } from './noise-crypto.ts'
 export { privateNetwork } from './private-network.ts'
 export { HostPubSub } from './pubsub.ts'

@@ -22,7 +22,7 @@
  */
 
 export { carRoots, importCar, verifyBlock } from './car.ts'
-export { type HamtPath, hamtPathTo } from './hamt-path.ts'
+export { hamtPathTo } from './hamt-path.ts'
 export { type Hasher, hasherNamed } from './hashers.ts'
 export { createImporter, type ImportedRoot, type Importer, type ImportOptions, type ImportSink } from './importer.ts'
 export type { PutBlock } from './nodes.ts'

@@ -122,7 +122,6 @@ export type {
 } from './consensus.ts'
 export type { ByteRange, CarOptions, ContentDag, ContentEntry, ContentFile, FolderOptions } from './content.ts'
 export { cidIn, contentPath, takedownPathInUrl } from './content-path.ts'
-export * from './deprecated.ts'
 export { distinctReplicas } from './distinct-replicas.ts'
 export { assertNotDiverged, divergedError } from './divergence.ts'
 export { formatGoDuration, parseDuration, parseGoDuration } from './duration.ts'
@@ -151,7 +150,7 @@ export type {
   Takedown,
   WantedSite,
 } from './gateway.ts'
-export { type HostRoute, hostRouter } from './gateway-hosts.ts'
+export { hostRouter } from './gateway-hosts.ts'
 export { parseGoBool } from './go-bool.ts'
 export { escapeAsGo, jsonFloat, jsonIdList, jsonList, jsonMap, jsonString, jsonStrings } from './go-json.ts'
 export type {
@@ -212,7 +211,6 @@ export {
 } from './peer-status.ts'
 export {
   type CidText,
-  DEFAULT_SHARD_SIZE,
   defaultPinOptions,
   depthOfMode,
   isAllocatedTo,
@@ -242,9 +240,7 @@ export {
   isReservedKey,
   kindOf,
   PinKey,
-  type PinKind,
   type PinMarks,
-  type PinRules,
   pinMarks,
   publishedMark,
   publishedUntil,
@@ -325,11 +321,9 @@ export {
 export {
   BACKUP_RETENTION,
   isCalendar,
-  type KeptTerm,
   keptTerms,
   parseRetention,
   type Retention,
-  type RetentionRule,
   retentionOf,
   retentionText,
   VERSIONS_MAX,
@@ -365,4 +359,3 @@ export { formatTime, isUnsetTime, millisOf, nanosOf, parseTime, parseTypedTime }
 export { jsonReplacer, withToJson } from './to-json.ts'
 export type { VerifyOptions } from './verify.ts'
 export { dateOf, lastRunOf, type Term, termsOf, versionAt } from './versions.ts'
-export type { WithOptional } from './with-optional.ts'

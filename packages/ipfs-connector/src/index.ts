@@ -16,6 +16,6 @@
  * ```
  */
 
-export { type IpfsHttpConfig, ipfsHttpConfig, KuboConnector, type KuboConnectorOptions } from '@cluster/kubo-connector'
+export { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
 export { bytesOf, type EmbeddedConfig, embeddedConfig, embeddedSection } from './embedded/config.ts'
 export { INITIAL_ROUTERS } from './embedded/network-defaults.ts'

@@ -16,7 +16,6 @@ export { type Codec, type CodecOf, codec, mapped, written } from './codec.ts'
 export { array, type CollectionOptions, map, record } from './collections.ts'
 export { Decoder, type DecoderOptions } from './decoder.ts'
 export { deltaList } from './delta-list.ts'
-export * from './deprecated.ts'
 export { MsgpackError, type MsgpackErrorCode } from './errors.ts'
 export { Reader } from './reader.ts'
 export {

@@ -39,7 +39,7 @@ const BURST_BYTES = 64 * 1_024
 const BATCH_BYTES = 60_000
 
 /** Disables the libp2p limits that would reset an idle or slow stream. The caller must set its own deadlines. */
-export const prepareStream = (stream: Stream): Stream => {
+const prepareStream = (stream: Stream): Stream => {
   stream.inactivityTimeout = Number.POSITIVE_INFINITY
   stream.maxReadBufferLength = READ_BUFFER
   return stream

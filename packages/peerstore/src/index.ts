@@ -22,17 +22,8 @@ export {
   defaultConnectionsConfig,
   PeerConnections,
 } from './connections.ts'
-export * from './deprecated.ts'
 export { adviceFor, dialCause, explainDialError } from './dial-error.ts'
-export {
-  addressesToKeep,
-  type BadLine,
-  dialablePeerId,
-  formatPeerstore,
-  type PeerAddress,
-  parsePeerAddress,
-  parsePeerstore,
-} from './file-format.ts'
+export { parsePeerAddress, parsePeerstore } from './file-format.ts'
 export { CRDT_PEER_TEXT, isCrdtPeer } from './foreign-protocols.ts'
 export { observedAddresses, usableFrom, withoutLoopback, withPeerId, withPortMapping } from './own-addresses.ts'
 export { typedPeerId } from './typed-peer-id.ts'

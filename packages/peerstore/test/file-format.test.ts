@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { formatPeerstore, parsePeerAddress, parsePeerstore } from '../src/index.ts'
+import { formatPeerstore } from '../src/file-format.ts'
+import { parsePeerAddress, parsePeerstore } from '../src/index.ts'
 
 const P1 = '12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'
 const P2 = '12D3KooWFBFCDQzAkQSwPZLV883pKdsmb6urQ3sMjfJHUxn5GCVv'

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { formatPeerstore, parsePeerstore } from '../src/index.ts'
+import { formatPeerstore } from '../src/file-format.ts'
+import { parsePeerstore } from '../src/index.ts'
 
 interface Vector {
   name: string

@@ -21,8 +21,9 @@
  */
 
 export { silentLogger, systemClock, systemRandom } from '@cluster/runtime'
-export { type RaftConfig, type RaftConfigInput, raftConfig } from './config.ts'
+export { type RaftConfigInput, raftConfig } from './config.ts'
 export { type HealthLimits, HealthTracker, type MemberHealth } from './core/health.ts'
+export type { PeerProgress, RaftStatus } from './core/types.ts'
 export {
   type AppendRequest,
   type AppendResponse,
@@ -53,12 +54,10 @@ export {
   type VoterProfile,
   type VotersInput,
 } from './core/voters.ts'
-export * from './deprecated.ts'
 export { MemoryState } from './memory-state.ts'
 export { recover } from './node/bootstrap.ts'
 export type { RaftChange } from './node/changes.ts'
 export type { RaftNodeDeps } from './node/loop.ts'
-export type { PeerProgress, RaftStatus } from './node/public-status.ts'
 export { RaftNode, type RaftNodeOptions } from './node/raft-node.ts'
 export { quorumRefusal } from './node/removing.ts'
 export type {
@@ -66,7 +65,6 @@ export type {
   Entry,
   HardState,
   IncomingSnapshot,
-  Message,
   NodeId,
   RaftStorage,
   RaftTransport,
@@ -77,7 +75,7 @@ export type {
   StateMachine,
   StorageWrite,
 } from './ports.ts'
-export { decideStart, type StartInput, type StartStep } from './start/decide.ts'
+export { decideStart, type StartStep } from './start/decide.ts'
 export { type LogAvailability, logAvailabilityOf } from './start/log-availability.ts'
 export { type LogStatus, newerLogStatus } from './start/log-status.ts'
 export { FileStorage, type FileStorageOptions } from './storage/file-storage.ts'

@@ -14,7 +14,6 @@
  */
 
 export { type RestApiConfig, restApiConfig } from './http/config.ts'
-export { errorStatus } from './http/error-status.ts'
 export { lenientPaths, type RequestRecord } from './http/fastify-handler.ts'
 export type { HttpService } from './http/http-service.ts'
 export type { ApiOptions } from './http/plugin-options.ts'

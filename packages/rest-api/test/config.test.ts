@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { httpApiSection } from '../src/config.ts'
 import { restApiConfig } from '../src/index.ts'
-import { defaultIpfsProxyConfig } from '../src/proxy/index.ts'
+import { defaultIpfsProxyConfig } from '../src/proxy/config.ts'
 
 const HTTP = {
   http_listen_multiaddress: ['/ip4/127.0.0.1/tcp/9094'],

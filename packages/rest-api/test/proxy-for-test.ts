@@ -3,12 +3,8 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 import { type FakeClusterApi, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { onTestFinished } from 'vitest'
-import {
-  createIpfsProxy,
-  defaultIpfsProxyConfig,
-  type IpfsProxyConfig,
-  type IpfsProxyDeps,
-} from '../src/proxy/index.ts'
+import { defaultIpfsProxyConfig } from '../src/proxy/config.ts'
+import { createIpfsProxy, type IpfsProxyConfig, type IpfsProxyDeps } from '../src/proxy/index.ts'
 import { rawRequest } from './raw-request.ts'
 import { fakeApi, portOf } from './server-for-test.ts'
 

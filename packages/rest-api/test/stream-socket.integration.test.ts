@@ -4,7 +4,8 @@ import { eventually, SlowLink, systemClock } from '@cluster/testkit'
 import type { Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { expect, onTestFinished, test } from 'vitest'
-import { createApiHost, LIBP2P_HTTP } from '../src/libp2p/index.ts'
+import { createApiHost } from '../src/libp2p/index.ts'
+import { LIBP2P_HTTP } from '../src/libp2p/serve.ts'
 import { StreamSocket } from '../src/libp2p/stream-socket.ts'
 
 const MIB = 2 ** 20

@@ -118,4 +118,3 @@ export const clusterMethods = defineMethods({
   'PeerMonitor.LatestMetrics': closed(),
   'PeerMonitor.MetricNames': closed(),
 })
-export type ClusterMethods = typeof clusterMethods

@@ -28,9 +28,8 @@
  */
 
 export { RpcClient, type RpcClientDeps } from './client.ts'
-export { CLUSTER_RPC_PROTOCOL, type ClusterMethods, clusterMethods } from './cluster-methods.ts'
-export { metricCodec, pinCodec, pinFields, pinInfoListCodec } from './cluster-types.ts'
-export * from './deprecated.ts'
+export { CLUSTER_RPC_PROTOCOL, clusterMethods } from './cluster-methods.ts'
+export { metricCodec, peerInfoCodec, pinCodec, pinFields, pinInfoCodec, pinInfoListCodec } from './cluster-types.ts'
 export { type Answer, callAll, type FanOutOptions, streamAll } from './fan-out.ts'
 export { type Answers, answers, type CallerOptions, type Callers, callers } from './functions.ts'
 export {

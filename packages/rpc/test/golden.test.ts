@@ -16,21 +16,10 @@ import {
   uint64,
 } from '@cluster/msgpack'
 import { describe, expect, test } from 'vitest'
+import { blockCodec, repoGcCodec, repoStatCodec, versionCodec } from '../src/cluster-types.ts'
 import { responseCodec, serviceIdCodec } from '../src/header.ts'
-import {
-  blockCodec,
-  maybeCid,
-  maybePeerId,
-  metricCodec,
-  multiaddr,
-  peerInfoCodec,
-  pinCodec,
-  pinInfoCodec,
-  repoGcCodec,
-  repoStatCodec,
-  time,
-  versionCodec,
-} from '../src/index.ts'
+import { maybePeerId, metricCodec, multiaddr, peerInfoCodec, pinCodec, pinInfoCodec, time } from '../src/index.ts'
+import { maybeCid } from '../src/scalars.ts'
 import { localTypes } from './local-types.ts'
 
 interface Vector {

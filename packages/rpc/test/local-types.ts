@@ -12,17 +12,8 @@ import {
   struct,
   text,
 } from '@cluster/msgpack'
-import {
-  cid,
-  metricFields,
-  multiaddr,
-  peerId,
-  pinOptionsFields,
-  pinStatusFields,
-  repoGcCodec,
-  requiredPeerId,
-  time,
-} from '../src/index.ts'
+import { metricFields, pinOptionsFields, pinStatusFields, repoGcCodec } from '../src/cluster-types.ts'
+import { cid, multiaddr, peerId, requiredPeerId, time } from '../src/index.ts'
 
 /** Peer ids are encoded as strings when they are map keys. */
 const byPeer = <T>(value: Codec<T>): Codec<ReadonlyMap<string, T>> => map(text(), value)

@@ -151,8 +151,3 @@ export async function saveBackup(backup: AsyncIterable<string>, file: string): P
   await writeStream(backup, file)
   return checkBackup(createReadStream(file), file)
 }
-
-export {
-  /** @deprecated Use `withTrailer`. */
-  withTrailer as sealed,
-}

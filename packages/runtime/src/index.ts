@@ -12,12 +12,11 @@
 
 export { asError, pause, unlessAborted, untilAborted, yieldToEventLoop } from './abort.ts'
 export { alertOf } from './alert.ts'
-export { type BatchedCall, Batches, type RunBatch } from './batches.ts'
+export { type BatchedCall, Batches } from './batches.ts'
 export { Channel } from './channel.ts'
 export { systemClock } from './clock.ts'
 export { Deadline, type DeadlineOptions, timedOutAfter, within, withinOrAbort } from './deadline.ts'
 export { silentLogger, systemRandom } from './defaults.ts'
-export * from './deprecated.ts'
 export { callAll, inRotation, nearestFirst, PEER_TIMEOUT_MS, type Reply } from './fan-out.ts'
 export { keepRunning } from './keep-running.ts'
 export { Loop, type LoopOptions } from './loop.ts'

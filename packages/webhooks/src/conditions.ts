@@ -1,26 +1,7 @@
-import type { Peer, PeerFacts } from '@cluster/core'
+import type { Peer } from '@cluster/core'
 import { type AbortOptions, millisOf } from '@cluster/interface'
-import { CONDITIONS, isIssue, type PeerHealthFacts } from '@cluster/interface/health'
+import { CONDITIONS, isIssue } from '@cluster/interface/health'
 import type { Conditions } from './alerts.ts'
-
-/** What a program knows about its peer. Only one that makes backups or serves TLS has the optional methods. */
-export interface Facts extends Pick<PeerFacts, 'ipfs' | 'stateDisk'> {
-  backup?(): Promise<{ intervalMs: number; lastSuccessMs: number | undefined; error: string | undefined } | undefined>
-  certificates?(): readonly { readonly api: string; readonly expiresMs: number }[]
-}
-
-/** Converts the deprecated option `facts`. */
-export async function healthFactsOf(facts: Facts): Promise<Partial<PeerHealthFacts>> {
-  const [{ error = '', storage }, disk, backup] = await Promise.all([facts.ipfs(), facts.stateDisk(), facts.backup?.()])
-  return {
-    ipfsError: error,
-    usedBytes: storage && BigInt(Math.round(storage.totalBytes - storage.freeBytes)),
-    freeBytes: storage && BigInt(Math.round(storage.freeBytes)),
-    stateShortage: disk?.isLow ? 'its state disk is below its reserve' : undefined,
-    backup,
-    certificates: facts.certificates?.(),
-  }
-}
 
 export interface ConditionsDeps {
   readonly cluster: Pick<Peer['cluster'], 'conditions' | 'peerStatus' | 'work'>

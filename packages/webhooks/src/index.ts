@@ -28,7 +28,6 @@
  * ```
  */
 
-export type { Facts } from './conditions.ts'
 export type { WebhookCounts } from './dispatcher.ts'
 export { type WebhookSettings, webhookKeys } from './section.ts'
 export { startWebhooks, type Webhooks, type WebhooksOptions } from './webhooks.ts'

@@ -1,8 +1,6 @@
 import { join } from 'node:path'
 import type { Peer } from '@cluster/core'
-import { ClusterError } from '@cluster/interface'
 import type { PeerHealthFacts } from '@cluster/interface/health'
-import { type Facts, healthFactsOf } from './conditions.ts'
 import { depsOf } from './deps.ts'
 import { Dispatcher, type DispatcherDeps, type WebhookCounts } from './dispatcher.ts'
 import type { WebhookSettings } from './section.ts'
@@ -13,8 +11,6 @@ export interface WebhooksOptions {
   readonly settings?: WebhookSettings
   /** The directory for the queues. Default: `webhooks` in the peer's `folder`. With neither, they are only in memory. */
   readonly folder?: string
-  /** @deprecated Use the option `healthFacts` of `createPeer`. */
-  readonly facts?: Facts
 }
 
 export interface Webhooks {
@@ -32,9 +28,8 @@ export interface Webhooks {
  */
 export async function startWebhooks(peer: Peer, options: WebhooksOptions = {}): Promise<Webhooks> {
   const { context } = peer
-  if (context === undefined) throw new ClusterError('BAD_REQUEST', { why: 'webhooks need a peer from `createPeer`' })
-  const { settings, folder = context.folder && join(context.folder, 'webhooks'), facts } = options
-  const webhooks = new PeerWebhooks(peer.session, depsOf(peer, context), folder, facts)
+  const { settings, folder = context.folder && join(context.folder, 'webhooks') } = options
+  const webhooks = new PeerWebhooks(peer.session, depsOf(peer, context), folder)
   const detach = context.webhooks.attach(webhooks)
   try {
     if (settings !== undefined) await webhooks.configure(settings)
@@ -50,21 +45,14 @@ class PeerWebhooks implements Webhooks {
   readonly #session: Peer['session']
   readonly #deps: Omit<DispatcherDeps, 'store'>
   readonly #folder: string | undefined
-  readonly #facts: Facts | undefined
   #running: { readonly dispatcher: Dispatcher; close(): Promise<void> } | undefined
   #latest = Promise.resolve()
   #isStopped = false
 
-  constructor(
-    session: Peer['session'],
-    deps: Omit<DispatcherDeps, 'store'>,
-    folder: string | undefined,
-    facts?: Facts,
-  ) {
+  constructor(session: Peer['session'], deps: Omit<DispatcherDeps, 'store'>, folder: string | undefined) {
     this.#session = session
     this.#deps = deps
     this.#folder = folder
-    this.#facts = facts
   }
 
   configure(settings: WebhookSettings): Promise<void> {
@@ -95,7 +83,7 @@ class PeerWebhooks implements Webhooks {
 
   async healthFacts(): Promise<Partial<PeerHealthFacts>> {
     const disabledWebhooks = this.counts().flatMap(({ endpoint, isDisabled }) => (isDisabled ? endpoint : []))
-    return { ...(this.#facts && (await healthFactsOf(this.#facts))), disabledWebhooks }
+    return { disabledWebhooks }
   }
 
   async #configure(settings: WebhookSettings): Promise<void> {

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
-import { createPeer } from '@cluster/core'
+import { createPeer, type PeerOptions } from '@cluster/core'
 import { pinOf } from '@cluster/interface'
 import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embedded'
 import { expect, onTestFinished, test } from 'vitest'
@@ -29,7 +29,7 @@ async function setUp() {
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const webhooks = [{ url, secret: `whsec_${'A'.repeat(32)}` }]
   const config = embeddedConfig.parse({ folder: join(folder, 'ipfs'), listen_multiaddresses: ['/ip4/127.0.0.1/tcp/0'] })
-  const start = async (options: { folder?: string } = {}) => {
+  const start = async (options: Pick<PeerOptions, 'folder' | 'healthFacts'> = {}) => {
     const peer = await createPeer({ ipfs: new EmbeddedConnector({ config }), ...options })
     onTestFinished(() => peer.stop())
     return peer
@@ -76,15 +76,10 @@ test('nothing is opened for a peer that has stopped', async () => {
   expect(existsSync(join(folder, 'webhooks'))).toBe(false)
 })
 
-test('the option `facts` and a disabled endpoint become conditions of the peer', async () => {
+test('the option `healthFacts` and a disabled endpoint become conditions of the peer', async () => {
   const { receiver, settings, start } = await setUp()
-  const peer = await start()
-  const facts = {
-    ipfs: async () => ({ error: undefined, storage: { freeBytes: 50, totalBytes: 100 } }),
-    stateDisk: async () => undefined,
-    certificates: () => [{ api: 'restapi', expiresMs: 0 }],
-  }
-  await startWebhooks(peer, { settings: { ...settings, webhook_alert_delay: 1 }, facts })
+  const peer = await start({ healthFacts: async () => ({ certificates: [{ api: 'restapi', expiresMs: 0 }] }) })
+  await startWebhooks(peer, { settings: { ...settings, webhook_alert_delay: 1 } })
   const expiring = { name: 'ClusterCertificateExpiring', severity: 'warning', fix: expect.stringContaining('Renew') }
   await expect.poll(() => receiver.events).toMatchObject([{ type: 'alert.firing', data: expiring }])
   receiver.status = 410

@@ -1,7 +1,6 @@
-import { type CommandClass, completionCommand, type Program, pluginCommands } from '@cluster/cli'
+import { completionCommand, type Program, pluginCommands } from '@cluster/cli'
 import { pluginHost } from '../plugin-host.ts'
 import { BaseCommand, encodingOf } from './base-command.ts'
-import type { Commands } from './commands.ts'
 
 const PLUGIN_COMMANDS = Object.entries(
   pluginCommands(
@@ -10,10 +9,6 @@ const PLUGIN_COMMANDS = Object.entries(
     (flags, isGiven) => encodingOf(flags, isGiven('encoding')) === 'json',
   ),
 )
-
-/** Another name for a command, which the help does not list. */
-const alias = (command: CommandClass): CommandClass =>
-  Object.assign(class extends (command as typeof Commands) {}, { hidden: true })
 
 /** A loader for each command, by id. The help runs them all, so a command imports slow dependencies only in `run`. */
 export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands'][string]>>> = {
@@ -33,18 +28,14 @@ export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands']
   get: async () => (await import('./get.ts')).Get,
   publish: async () => (await import('./publish.ts')).Publish,
   'sites:ls': async () => (await import('./sites.ts')).SitesLs,
-  'sites:list': async () => alias((await import('./sites.ts')).SitesLs),
   'sites:add': async () => (await import('./sites.ts')).SitesAdd,
   'sites:rollback': async () => (await import('./sites.ts')).SitesRollback,
   'sites:rm': async () => (await import('./sites.ts')).SitesRm,
-  'sites:remove': async () => alias((await import('./sites.ts')).SitesRm),
   'sites:grant': async () => (await import('./sites.ts')).SitesGrant,
   'denylist:ls': async () => (await import('./denylist.ts')).DenylistLs,
-  'denylist:list': async () => alias((await import('./denylist.ts')).DenylistLs),
   'denylist:add': async () => (await import('./denylist.ts')).DenylistAdd,
   'denylist:import': async () => (await import('./denylist.ts')).DenylistImport,
   'denylist:rm': async () => (await import('./denylist.ts')).DenylistRm,
-  'denylist:remove': async () => alias((await import('./denylist.ts')).DenylistRm),
   'pin:add': async () => (await import('./pin/add.ts')).PinAdd,
   'pin:rm': async () => (await import('./pin/rm.ts')).PinRm,
   'pin:update': async () => (await import('./pin/update.ts')).PinUpdate,
@@ -76,23 +67,16 @@ export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands']
   'finalize-upgrade': async () => (await import('./finalize-upgrade.ts')).FinalizeUpgrade,
   'accounts:create': async () => (await import('./accounts.ts')).AccountsCreate,
   'accounts:ls': async () => (await import('./accounts.ts')).AccountsLs,
-  'accounts:list': async () => alias((await import('./accounts.ts')).AccountsLs),
   'accounts:show': async () => (await import('./accounts.ts')).AccountsShow,
   'accounts:update': async () => (await import('./accounts.ts')).AccountsUpdate,
   'accounts:suspend': async () => (await import('./accounts.ts')).AccountsSuspend,
   'accounts:resume': async () => (await import('./accounts.ts')).AccountsResume,
   'accounts:rm': async () => (await import('./accounts.ts')).AccountsRm,
-  'accounts:remove': async () => alias((await import('./accounts.ts')).AccountsRm),
   'tokens:create': async () => (await import('./tokens.ts')).TokensCreate,
   'tokens:ls': async () => (await import('./tokens.ts')).TokensLs,
-  'tokens:list': async () => alias((await import('./tokens.ts')).TokensLs),
   'tokens:revoke': async () => (await import('./tokens.ts')).TokensRevoke,
-  'tokens:rm': async () => alias((await import('./tokens.ts')).TokensRevoke),
-  'tokens:remove': async () => alias((await import('./tokens.ts')).TokensRevoke),
   'requests:ls': async () => (await import('./requests.ts')).RequestsLs,
-  'requests:list': async () => alias((await import('./requests.ts')).RequestsLs),
   'requests:rm': async () => (await import('./requests.ts')).RequestsRm,
-  'requests:remove': async () => alias((await import('./requests.ts')).RequestsRm),
   'config:reload': async () => (await import('./config/reload.ts')).ConfigReloadCommand,
   'context:ls': async () => (await import('./context.ts')).ContextLs,
   'context:set': async () => (await import('./context.ts')).ContextSet,

@@ -1,4 +1,4 @@
-import type { ComposedPeer, Peer } from '@cluster/core'
+import type { Peer, RaftPeer } from '@cluster/core'
 import type { ResponseRecord } from '@cluster/gateway'
 import type { Host } from '@cluster/host'
 import { type IpfsConnector, PEER_ROLES, type PeerId } from '@cluster/interface'
@@ -138,7 +138,7 @@ export class PeerMetrics {
   }
 
   /** Registers the metrics that only a raft peer has. */
-  followRaft({ raft, cluster }: ComposedPeer): void {
+  followRaft({ raft, cluster }: RaftPeer): void {
     this.#registry.registerMetric(this.#commits)
     let { term } = raft.status()
     raft.onChange((change) => {

@@ -1,4 +1,3 @@
-import { createHash, randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -149,20 +148,6 @@ export class RaftFolder {
    */
   async clusterId(): Promise<string | undefined> {
     return (await readJson(this.#identityFile, Identity, FIXES.identity))?.clusterId
-  }
-
-  /**
-   * Records the cluster that this directory belongs to. Throws WRONG_CLUSTER if it belongs to another.
-   * @deprecated For programs written for the first release. The raft log now records its cluster.
-   */
-  async claim(clusterId: string): Promise<void> {
-    const known = await this.clusterId()
-    if (known === clusterId) return
-    if (known !== undefined) {
-      const why = `its data belongs to cluster ${known}, but the peers belong to cluster ${clusterId}`
-      throw new ClusterError('WRONG_CLUSTER', { folder: this.path, why })
-    }
-    await this.keepName(clusterId)
   }
 
   /** Stores the cluster ID reported by raft, replacing any previous one. Throws DISK_FAILED. */
@@ -381,14 +366,4 @@ export class RaftFolder {
       throw new ClusterError('DISK_FAILED', { file, why: errorText(err) }, { cause: err })
     }
   }
-}
-
-/**
- * Derives a cluster ID from the initial voters, adding random bytes if there is only one.
- * @deprecated For programs written for the first release. The first leader now generates the ID: see docs/internals/raft.md.
- */
-export const newClusterId = (voters: readonly PeerId[]): string => {
-  const hash = createHash('sha256').update(voters.toSorted().join('\n'))
-  if (voters.length === 1) hash.update(randomBytes(16))
-  return hash.digest('hex').slice(0, 32)
 }

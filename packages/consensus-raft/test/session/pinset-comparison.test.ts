@@ -48,7 +48,7 @@ class Peers {
       self,
       members: () => this.members.get(self) ?? [],
       voters: () => (this.members.get(self) ?? []).filter((peer) => !this.nonVoters.has(peer)),
-      raft: { status: () => ({ term: 1, leader: undefined, group: this.clusterIds.get(self) }) },
+      raft: { status: () => ({ term: 1, lastTerm: 1, leader: undefined, group: this.clusterIds.get(self) }) },
       remote: {
         comparePinset: async (to: PeerId, ours: PinsetPoint) => {
           this.asked++

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isClusterError } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { newClusterId, RaftFolder } from '../../src/storage/raft-folder.ts'
+import { RaftFolder } from '../../src/storage/raft-folder.ts'
 import { PEERS } from '../commands.ts'
 
 let base: string
@@ -59,7 +59,7 @@ describe('replacing the raft directory', () => {
   test('installs a draft and keeps the old directory as a backup', async () => {
     await fill('old')
     const draft = new RaftFolder(join(base, 'draft'))
-    await draft.claim('new')
+    await draft.keepName('new')
     expect(await folder.replaceBy(draft, 6)).toBe(join(base, 'raft.old.0'))
     expect(await folder.clusterId()).toBe('new')
     expect((await readdir(base)).sort()).toEqual(['raft', 'raft.old.0'])
@@ -68,7 +68,7 @@ describe('replacing the raft directory', () => {
   test('leaves nothing for a later start to retry when a draft cannot be installed', async () => {
     await writeFile(folder.path, 'no folder')
     const draft = new RaftFolder(join(base, 'draft'))
-    await draft.claim('new')
+    await draft.keepName('new')
     await expect(folder.replaceBy(draft, 6)).rejects.toSatisfy((err) => isClusterError(err, 'DISK_FAILED'))
     expect((await readdir(base)).sort()).toEqual(['draft', 'raft'])
   })
@@ -79,8 +79,8 @@ describe('replacing the raft directory', () => {
   ])('recovers from a crash %s', async (_, hasOld, expected) => {
     await folder.rememberJoin([])
     const next = new RaftFolder(`${folder.path}.next`)
-    await next.claim('new')
-    if (hasOld) await folder.claim('old')
+    await next.keepName('new')
+    if (hasOld) await folder.keepName('old')
     await folder.settle()
     expect(await folder.clusterId()).toBe(expected)
     // The pending join (`raft.join`) is deleted only if the new directory is installed, not if the old one is kept.
@@ -96,42 +96,25 @@ describe('replacing the raft directory', () => {
 })
 
 describe('the cluster ID', () => {
-  test('binds a directory to the cluster that claimed it', async () => {
-    expect(await folder.clusterId()).toBeUndefined()
-    await folder.claim('one')
-    await folder.claim('one')
-    await expect(folder.claim('two')).rejects.toSatisfy((err) => isClusterError(err, 'WRONG_CLUSTER'))
-    expect(await new RaftFolder(folder.path).clusterId()).toBe('one')
-  })
-
   test('moves with the directory when that is replaced', async () => {
-    await folder.claim('one')
+    await folder.keepName('one')
     await folder.replace(6)
-    await folder.claim('two')
+    await folder.keepName('two')
     expect(await folder.clusterId()).toBe('two')
   })
 
   test('of an abandoned join is cleared when the log starts from scratch', async () => {
-    await folder.claim('one')
+    await folder.keepName('one')
     await folder.markJoined(['/ip4/10.0.0.1/tcp/9096/p2p/12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'])
     await folder.disown()
     await folder.disown()
     expect(await folder.joinedThrough()).toBeUndefined()
-    await folder.claim('two')
+    await folder.keepName('two')
     expect(await folder.clusterId()).toBe('two')
   })
 
-  test('is the same for peers with the same initial list, in any order', () => {
-    expect(newClusterId([PEERS[0], PEERS[1]])).toBe(newClusterId([PEERS[1], PEERS[0]]))
-    expect(newClusterId([PEERS[0], PEERS[1]])).not.toBe(newClusterId([PEERS[0], PEERS[2]]))
-  })
-
-  test('is random for a single peer', () => {
-    expect(newClusterId([PEERS[0]])).not.toBe(newClusterId([PEERS[0]]))
-  })
-
   test('is overwritten by the one from raft, until the log continues as a new cluster', async () => {
-    await folder.claim('one')
+    await folder.keepName('one')
     await folder.markJoined(['/ip4/10.0.0.1/tcp/9096/p2p/12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'])
     await folder.keepName('two')
     expect(await folder.clusterId()).toBe('two')

@@ -1,11 +1,12 @@
 import { join } from 'node:path'
 import { initPeerOf, MemoryFolder, RaftFolder, RaftProvider, type RaftSession } from '@cluster/consensus-raft'
 import { ClusterError, type ConsensusSession } from '@cluster/interface'
-import { type RaftComponents, raftComponentsOf } from './compose.ts'
 import type { ConsensusContext, ConsensusFactory, PeerOptions } from './peer-options.ts'
 import { type Peer, startPeer } from './start-peer.ts'
 
-export interface RaftPeer extends Peer<RaftSession>, RaftComponents {}
+export interface RaftPeer extends Peer<RaftSession>, Pick<RaftSession, 'raft' | 'membership' | 'consensus'> {
+  readonly state: RaftSession['pinset']
+}
 
 /**
  * Starts a complete cluster peer, and resolves when it is ready. Depending on its disk and on what other peers report,
@@ -24,23 +25,23 @@ export async function createPeer(
     invalidOption('bootstrap: a peer without a network cannot join a cluster; also pass `libp2p`')
   if (options.consensus !== undefined) return startPeer(options, options.consensus)
   const peer = await startPeer(options, (context) => raftProvider(options, context))
-  return { ...peer, ...raftComponentsOf(peer.session) }
+  const { raft, pinset, membership, consensus } = peer.session
+  return { ...peer, raft, state: pinset, membership, consensus }
 }
 
 function raftProvider(options: PeerOptions, context: ConsensusContext): RaftProvider {
   const { self, network, remote, handshake, settings, clock, random, logger } = context
-  const { founders, initPeerset = founders, bootstrap = [], bootstrapTimeoutMs = 0, folder } = options
+  const { initPeerset, bootstrap = [], bootstrapTimeoutMs = 0, folder } = options
   const { raftFolder = folder === undefined ? new MemoryFolder() : join(folder, 'raft') } = options
   // The log check is an RPC, which a transport that only carries raft's messages cannot make.
   const skipsLogCheck = options.raftTransport !== undefined
-  const option = options.initPeerset === undefined ? 'founders' : 'initPeerset'
   const listed = initPeerset?.map(
     (entry) =>
       initPeerOf(entry)?.peer ??
       // A custom transport may name its nodes as it likes, and no peer dials itself.
       (skipsLogCheck || entry === self
         ? entry
-        : invalidOption(`${option}: "${entry}" is neither a peer ID nor a multiaddress that ends in /p2p/ID`)),
+        : invalidOption(`initPeerset: "${entry}" is neither a peer ID nor a multiaddress that ends in /p2p/ID`)),
   )
   if (skipsLogCheck && listed !== undefined && listed.length > 1)
     logger.warn('with `raftTransport`, the loss of one disk can lose pins: use `libp2p` or `network` instead')

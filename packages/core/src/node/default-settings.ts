@@ -5,7 +5,7 @@ import { diskConfig, informersInit, pinQueueConfig, tagsConfig } from '../member
 import { DEFAULT_CHECK_INTERVAL_MS } from '../membership/monitor/section.ts'
 import { DEFAULT_ALLOCATE_BY } from '../replication/placement/allocator/section.ts'
 import { defaultTrackerConfig } from '../storage/tracker/config.ts'
-import type { PeerSettings } from './compose.ts'
+import type { PeerSettings } from './peer-adapters.ts'
 
 /** The settings of a peer without a configuration file, which equal those that `ipfs-cluster-service init` writes. */
 export const defaultSettings: PeerSettings = {

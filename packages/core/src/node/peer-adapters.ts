@@ -18,7 +18,6 @@ import type { IpfsPort, IpfsRemoval } from '../common/ipfs/index.ts'
 import type { RecordStore } from '../common/rpc/member-records.ts'
 import type { Release } from '../common/rpc/release.ts'
 import type { RemotePeers } from '../common/rpc/remote-peers.ts'
-import type { SuppliedRemotePeers } from '../common/rpc/supplied.ts'
 import type { ClusterSettings } from '../common/settings/cluster.ts'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from '../membership/monitor/informer/config.ts'
 import type { DiskInformerDeps } from '../membership/monitor/informer/disk.ts'
@@ -53,7 +52,7 @@ export interface PeerAdapters extends RaftAdapters {
   ipfs: IpfsConnector
   pubsub: PubSub
   metricCodec: MetricCodec
-  remote: SuppliedRemotePeers
+  remote: RemotePeers
   addresses: PeerAddresses
   host: HostInfo
   isConnected: (peer: PeerId) => boolean
@@ -63,8 +62,6 @@ export interface PeerAdapters extends RaftAdapters {
   tracing?: Tracing | undefined
   /** Persists which peers are drained or in maintenance. If this store is omitted, a restart forgets those states. */
   adminStates?: AdminStateStore
-  /** @deprecated Use `adminStates`. */
-  upkeep?: AdminStateStore
   /** Persists the names of the peers. If this store is omitted, a restart forgets the names of those that are down. */
   peerNames?: PeerNameStore
   /** Persists what each member runs. If this store is omitted, a restart forgets that of the members that are down. */

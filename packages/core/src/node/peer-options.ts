@@ -39,8 +39,6 @@ export interface PeerOptions extends Partial<Omit<PeerAdapters, 'ipfs'>> {
    * `cluster.peerAdd` with its ID. Ignored if the peer already has a log.
    */
   readonly initPeerset?: readonly string[]
-  /** @deprecated Use `initPeerset`. */
-  readonly founders?: readonly PeerId[]
   /** Addresses of members through which to join an existing cluster. They have no effect once the peer is a member. */
   readonly bootstrap?: readonly MultiaddrText[]
   readonly settings?: Partial<Omit<PeerSettings, 'cluster'>> & { readonly cluster?: Partial<ClusterSettings> }

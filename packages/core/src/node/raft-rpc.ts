@@ -1,15 +1,15 @@
 import { decodeLogStatus, encodeLogStatus, type LogStatusHandler, type RequestLogStatus } from '@cluster/consensus-raft'
 import type { Handlers, RpcClient } from '@cluster/rpc'
 import type { PeerMethods } from '../common/rpc/methods.ts'
+import type { LocalPeer } from '../common/rpc/remote-peers.ts'
 import { peerHandlers } from '../common/rpc/rpc-handlers.ts'
-import { completeLocalPeer, type SuppliedLocalPeer } from '../common/rpc/supplied.ts'
 
-/** Creates the RPC handlers for a peer from `composePeer`. `local` may throw while the peer is starting. */
+/** Creates the RPC handlers of a peer. `local` may throw while the peer is starting. */
 export const rpcHandlers = (
-  local: () => SuppliedLocalPeer,
+  local: () => LocalPeer,
   handleLogStatus?: LogStatusHandler,
 ): Required<Handlers<PeerMethods>> =>
-  peerHandlers(() => completeLocalPeer(local()), {
+  peerHandlers(local, {
     handshake: handleLogStatus && ((from, theirs) => encodeLogStatus(handleLogStatus(from, decodeLogStatus(theirs)))),
   })
 

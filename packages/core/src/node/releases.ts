@@ -1,21 +1,7 @@
 import { Tables } from '@cluster/accounts'
 import { ClusterError, type ConsensusSession, type Logger, type PeerId } from '@cluster/interface'
-import { withReleases } from '../common/rpc/fallbacks.ts'
-import { MemberReleases, type MemberReleasesDeps } from '../common/rpc/member-releases.ts'
+import type { MemberReleases } from '../common/rpc/member-releases.ts'
 import { accountsVersionOf } from '../common/rpc/release.ts'
-import type { RemotePeers } from '../common/rpc/remote-peers.ts'
-import { completeRemotePeers, type SuppliedRemotePeers } from '../common/rpc/supplied.ts'
-
-/** The client for calls to other peers, with its record of their releases. */
-export function remotePeersOf(
-  supplied: SuppliedRemotePeers,
-  deps: Omit<MemberReleasesDeps, 'remote'>,
-): { readonly remote: RemotePeers; readonly releases: MemberReleases } {
-  const remote = completeRemotePeers(supplied)
-  const releases = new MemberReleases({ ...deps, remote, logger: deps.logger.child('cluster') })
-  // A program's own client knows best which methods it can call.
-  return { remote: supplied.releaseOf === undefined ? remote : withReleases(remote, releases), releases }
-}
 
 /**
  * Keeps the log from an old member, and from one that would skip some of its commands, as after a downgrade while it was down. Without

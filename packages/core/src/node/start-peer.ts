@@ -18,7 +18,6 @@ import { withReleases } from '../common/rpc/fallbacks.ts'
 import { MemberReleases } from '../common/rpc/member-releases.ts'
 import { peerHandlers } from '../common/rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../common/rpc/rpc-remote-peers.ts'
-import { completeRemotePeers } from '../common/rpc/supplied.ts'
 import { checkRepository, recordRepository } from '../storage/adoption/repository.ts'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
 import { credentialPolicyOf } from './credentials.ts'
@@ -45,7 +44,8 @@ export interface PeerContext extends ConsensusContext {
   readonly webhooks: Pick<WebhooksSlot, 'attach'>
 }
 
-export interface Peer<Session extends ConsensusSession = ConsensusSession> extends AssembledPeer<Session> {
+export interface Peer<Session extends ConsensusSession = ConsensusSession>
+  extends Omit<AssembledPeer<Session>, 'start' | 'startTasks'> {
   /**
    * Resolves when the peer is a member, and has applied everything that was committed before it started. If it rejects,
    * the peer stops, except after PINSET_DIVERGED: the peer then stays up, out of service.
@@ -57,8 +57,7 @@ export interface Peer<Session extends ConsensusSession = ConsensusSession> exten
   stop(): Promise<void>
   /** Stops the peer without leaving its cluster, and makes `stopped` reject with `cause`. */
   fail(cause: unknown): void
-  /** Every peer from `createPeer` has it. */
-  readonly context?: PeerContext
+  readonly context: PeerContext
 }
 
 type Platform = Pick<ConsensusContext, 'clock' | 'random' | 'logger'>
@@ -89,8 +88,8 @@ export async function startPeer<Session extends ConsensusSession>(
       onRemoved: options.onRemoved,
       logger: logger.child('cluster'),
     })
-    // A program written for `composePeer` may call `start` and `startTasks`, which must not start anything twice.
-    peer = { ...opened, context: offered, ready, stopped, stop, fail, start: () => ready, startTasks: () => ready }
+    const { start: _, startTasks: __, ...parts } = opened
+    peer = { ...parts, context: offered, ready, stopped, stop, fail }
   } catch (err) {
     await stops.run().catch((stopErr: unknown) => logger.error(errorText(stopErr)))
     release()
@@ -122,7 +121,7 @@ async function contextOf(options: PeerOptions, platform: Platform, stops: Stops)
   stops.add(() => bare.stop())
   const { settings, self = bare.self, connections = bare.connections } = options
   const { isConnected = (peer: PeerId) => bare.connections.isConnected(peer) } = options
-  const clientOn = ({ client }: ClusterNetwork) => completeRemotePeers(options.remote ?? createRemotePeers(client))
+  const clientOn = ({ client }: ClusterNetwork) => options.remote ?? createRemotePeers(client)
   const logger = platform.logger.child('cluster')
   const releases = new MemberReleases({ ...platform, logger, remote: clientOn(bare), self, isConnected, connections })
   stops.add(() => releases.stop())

@@ -119,12 +119,11 @@ it('a folder cannot be used by two peers at once', async () => {
 
 it('a malformed initial peer is rejected instead of being left out of the cluster', async () => {
   await expect(createPeer({ ipfs: new FakeIpfs(), initPeerset: ['12D3typo'] })).rejects.toThrow('12D3typo')
-  await expect(createPeer({ ipfs: new FakeIpfs(), founders: ['12D3typo'] })).rejects.toThrow('founders: "12D3typo"')
 })
 
 it('a peer that is alone may have a name of its own', async () => {
   const ipfs = new FakeIpfs()
-  const peer = await createPeer({ ipfs, self: 'a', founders: ['a'] })
+  const peer = await createPeer({ ipfs, self: 'a', initPeerset: ['a'] })
   onTestFinished(() => peer.stop())
   await peer.cluster.pin(pinOf(cidOf('a')))
   await eventually(async () => expect(await ipfs.pinLsCid(pinOf(cidOf('a')))).not.toBe(0))

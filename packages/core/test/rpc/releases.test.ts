@@ -1,12 +1,11 @@
 import { ClusterError, type PeerId } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { goMembers, holdingsOf } from '../../src/common/rpc/fallbacks.ts'
+import { goMembers, holdingsOf, lacking } from '../../src/common/rpc/fallbacks.ts'
 import type { Records } from '../../src/common/rpc/member-records.ts'
 import type { Release } from '../../src/common/rpc/release.ts'
 import { createRemotePeers, type PeerClient } from '../../src/common/rpc/rpc-remote-peers.ts'
-import { lacking } from '../../src/common/rpc/supplied.ts'
-import { remotePeersOf } from '../../src/node/releases.ts'
+import { remotePeersOf } from '../support/compose.ts'
 
 const GO = { 'PinTracker.Status': { status: 0 } }
 const FIRST = { ...GO, 'Consensus.ClusterID': 'id' }

@@ -137,8 +137,3 @@ class ShapedConnection extends AbstractMessageStream {
     this.#inner.resume()
   }
 }
-
-export {
-  /** @deprecated Use `pacedYamux`. */
-  pacedYamux as thriftyYamux,
-}

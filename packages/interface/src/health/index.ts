@@ -11,6 +11,6 @@ export {
 } from './backups.ts'
 export { CONDITIONS, type ConditionName } from './conditions.ts'
 export { CONDITION_NAMES, type Evaluation, evaluate } from './evaluate.ts'
-export { emptyOverview, type HealthFacts, isNearlyFull, lacksLeader, type PeerHealthFacts, quorumOf } from './facts.ts'
+export { emptyOverview, isNearlyFull, lacksLeader, type PeerHealthFacts, quorumOf } from './facts.ts'
 export type { ConditionRule } from './rule.ts'
 export { conditionsIn, type HealthVerdict, healthVerdictOf, isIssue, withReplicaCount } from './verdict.ts'

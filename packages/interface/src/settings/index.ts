@@ -7,8 +7,6 @@ export {
   multiaddress,
   multiaddresses,
   normalizeMultiaddr,
-  /** @deprecated Use `normalizeMultiaddr`. */
-  normalizeMultiaddr as typedMultiaddr,
 } from './addresses.ts'
 export {
   about,

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { NodeId } from '../../src/core/types.ts'
-import { decideStart, type LogStatus, logAvailabilityOf, newerLogStatus, type StartInput } from '../../src/index.ts'
+import { decideStart, type LogStatus, logAvailabilityOf, newerLogStatus } from '../../src/index.ts'
+import type { StartInput } from '../../src/start/decide.ts'
 import { voters } from '../core/cluster.ts'
 
 const reply = (log: LogStatus['log'], members: string, more: Partial<LogStatus> = {}): LogStatus => ({

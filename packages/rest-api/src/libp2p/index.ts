@@ -1,3 +1,3 @@
-export { type ApiHostOptions, createApiHost } from './api-host.ts'
+export { createApiHost } from './api-host.ts'
 export { createDialer, type Libp2pDialer } from './dialer.ts'
-export { LIBP2P_HTTP, serveLibp2p } from './serve.ts'
+export { serveLibp2p } from './serve.ts'

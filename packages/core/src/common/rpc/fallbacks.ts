@@ -7,12 +7,13 @@ import {
   type AbortOptions,
   type CidText,
   type Clock,
+  ClusterError,
   type PeerId,
   type RepoGc,
   TrackerStatus,
 } from '@cluster/interface'
 import { emptyOverview, type PeerHealthFacts } from '@cluster/interface/health'
-import { ifSupported, lacksMethod } from '@cluster/rpc'
+import { ifSupported, lacksMethod, NOT_FOUND } from '@cluster/rpc'
 import { callAll, PEER_TIMEOUT_MS, within, withMethods } from '@cluster/runtime'
 import { HOLDINGS, type Holding, lookUpHoldings } from './holdings.ts'
 import type { MemberReleases } from './member-releases.ts'
@@ -20,7 +21,9 @@ import type { PeerLinks } from './peer-links.ts'
 import { accountsVersionOf } from './release.ts'
 import type { RemotePeers } from './remote-peers.ts'
 import type { ReportChunk } from './replica-report.ts'
-import { lacking } from './supplied.ts'
+
+/** The error of a peer that does not have a method. */
+export const lacking = (name: string) => new ClusterError('RPC_FAILED', { why: `${NOT_FOUND} method ${name}` })
 
 type Remote<Name extends keyof RemotePeers> = Pick<RemotePeers, Name>
 

@@ -45,11 +45,6 @@ export interface BatchHeader {
 /** A batch is its header, followed by any number of its blocks. */
 export type BatchMessage = { readonly header: BatchHeader | undefined; readonly block: Block | undefined }
 
-/** A message as the library passes it to a program's `storeBatch`. Only a caller may omit `fetches`. */
-export type ReceivedBatchMessage = Omit<BatchMessage, 'header'> & {
-  readonly header: (BatchHeader & { readonly fetches: boolean }) | undefined
-}
-
 export interface UploadRoots {
   readonly upload: string
   readonly roots: readonly CidText[]

@@ -15,15 +15,7 @@ import type { CommonParts } from './common.ts'
 export interface MembershipInputs {
   readonly ports: Pick<
     PeerPorts,
-    | 'logger'
-    | 'adminStates'
-    | 'upkeep'
-    | 'peerNames'
-    | 'peerNodes'
-    | 'freeBytes'
-    | 'pubsubOf'
-    | 'metricCodec'
-    | 'connections'
+    'logger' | 'adminStates' | 'peerNames' | 'peerNodes' | 'freeBytes' | 'pubsubOf' | 'metricCodec' | 'connections'
   >
   readonly config: Pick<
     PeerSettings,
@@ -56,7 +48,7 @@ export function wireMembership(inputs: MembershipInputs): MembershipParts {
   const { operations, guardedIpfs } = inputs.capacity
   const adminStates = new AdminStates({
     records: adminRecords,
-    store: ports.upkeep ?? ports.adminStates,
+    store: ports.adminStates,
     isProvisional: () => mayLearnOfAccounts(consensus, credentials),
     members,
     policy,

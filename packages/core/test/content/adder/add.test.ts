@@ -73,11 +73,6 @@ describe("an add with the REST client's arguments", () => {
     await expect(collect(world.first.cluster.add('text', { [name]: value }))).rejects.toThrow(name)
   })
 
-  it('ignores extra keys beside a complete set of options, as 1.1.0 did', async () => {
-    const options = { ...addOptions(), jobId: 7 }
-    expect(await collect(world.first.cluster.add('text', options))).toHaveLength(1)
-  })
-
   async function carOfText() {
     const { cluster } = world.first
     const cid = (await collect(cluster.add(cyclic(1_000))))[0]?.cid

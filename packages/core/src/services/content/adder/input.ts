@@ -41,9 +41,7 @@ function refuseInvalid(given: PartialAddOptions): void {
 }
 
 function optionsOf({ peerNames }: AddDeps, given: PartialAddOptions = {}): AddOptions {
-  // Up to 1.1.0, callers had to pass every option, and could add keys of their own.
-  const isComplete = DEFAULTS.entries().every(([name, value]) => value === undefined || name in given)
-  if (!isComplete) rejectUnknownPinOptions(given, 'add')
+  rejectUnknownPinOptions(given, 'add')
   refuseInvalid(given)
   const idOf = (peer: string) => (hasPeerIdForm(peer) ? peer : findPeer(peer, peerNames.list()).id)
   return addOptionsOf({ ...given, userAllocations: given.userAllocations?.map(idOf) })
