@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { eventually, needs } from '@cluster/testkit'
 import { expect } from 'vitest'
 import type { TestCluster } from './cluster.ts'
-import type { Programs } from './command.ts'
+import { CTL, type Programs, runCommand } from './command.ts'
 import { pageText } from './pages.ts'
 import type { Peer } from './peer.ts'
 import { addText, cidOf, expectPins, pin, pinnedEverywhere } from './pins.ts'
@@ -82,6 +82,14 @@ export async function expectAll(peers: readonly Peer[], pins: readonly string[])
   for (const peer of peers) await eventually(() => expectPins(peer, pins), { timeoutMs: 20_000 })
 }
 
+/** The exit codes of the commands for which 1.3.0's ctl sends a parameter or a route that has been removed since. */
+async function exitCodesOf(ctl: string, peer: Peer): Promise<(number | null)[]> {
+  const host = ['--host', `/ip4/127.0.0.1/tcp/${peer.setup.ports.rest}`]
+  const lines = ['verify --full', 'status --under-replicated', 'peers admin-state']
+  const results = await Promise.all(lines.map((line) => runCommand(ctl, [...host, ...line.split(' ')])))
+  return results.map(({ code }) => code)
+}
+
 /** Upgrades three peers of an earlier release one by one, under writes, and checks their content. Returns the pins. */
 async function expectRollingUpgrade(cluster: TestCluster, commit: string): Promise<string[]> {
   const peers = await cluster.addPeers(3, { programs: await releaseAt(commit) })
@@ -90,9 +98,12 @@ async function expectRollingUpgrade(cluster: TestCluster, commit: string): Promi
   await cluster.startFixed()
   const content = await addText(first, 'file', `stored by ${commit}`)
   await pinnedEverywhere(first, content, peers)
+  const oldCtl = first.programs.ctl
+  expect(await exitCodesOf(CTL, first), 'ctl is upgraded first').toEqual([0, 0, 0])
   const pins = [content]
   for (const peer of peers) await underWrites(peers, pins, () => upgrade(peer))
   await expectAll(peers, pins)
+  expect(await exitCodesOf(oldCtl, first), 'the peer refuses what it no longer knows').toEqual([2, 2, 2])
   for (const peer of peers) expect(await peer.ctlOk('cat', content)).toBe(`stored by ${commit}`)
   return pins
 }
