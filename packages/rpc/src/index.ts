@@ -29,7 +29,15 @@
 
 export { RpcClient, type RpcClientDeps } from './client.ts'
 export { CLUSTER_RPC_PROTOCOL, clusterMethods } from './cluster-methods.ts'
-export { metricCodec, peerInfoCodec, pinCodec, pinFields, pinInfoCodec, pinInfoListCodec } from './cluster-types.ts'
+export {
+  metricCodec,
+  peerInfoCodec,
+  pinCodec,
+  pinFields,
+  pinInfoCodec,
+  pinInfoListCodec,
+  type SentBlock,
+} from './cluster-types.ts'
 export { type Answer, callAll, type FanOutOptions, streamAll } from './fan-out.ts'
 export { type Answers, answers, type CallerOptions, type Callers, callers } from './functions.ts'
 export {
