@@ -30,7 +30,6 @@ export { importRecords, withoutAccounts } from './log/import-records.ts'
 export { decodeLogOp, encodeLogOp, type LogOp } from './log/log-op.ts'
 export { linesWithLogTail } from './log/log-tail.ts'
 export { type ApplyOutcome, PinState } from './log/pin-state.ts'
-export { teeToSnapshot } from './log/snapshot-format.ts'
 export {
   decodeLogStatus,
   encodeLogStatus,

@@ -99,14 +99,7 @@ export {
   isAccountLine,
   type RestoreOptions,
 } from './backup.ts'
-export {
-  cidTypoHint,
-  hasV0Form,
-  isCommonCid,
-  isCompleteCid,
-  isPathNamespace,
-  PATH_NAMESPACES,
-} from './cid-text.ts'
+export { cidTypoHint, isCommonCid, isCompleteCid, isPathNamespace, PATH_NAMESPACES } from './cid-text.ts'
 export type {
   BatchedWrite,
   ConditionalWrites,
@@ -152,7 +145,7 @@ export type {
 } from './gateway.ts'
 export { hostRouter } from './gateway-hosts.ts'
 export { parseGoBool } from './go-bool.ts'
-export { escapeAsGo, jsonFloat, jsonIdList, jsonList, jsonMap, jsonString, jsonStrings } from './go-json.ts'
+export { escapeAsGo, jsonList, jsonMap, jsonString, jsonStrings } from './go-json.ts'
 export type {
   BulkChange,
   BulkLine,
@@ -163,7 +156,6 @@ export {
   isInvitationId,
   type LocalInvitations,
 } from './invitation.ts'
-export { diagnoseJsonError } from './json-error.ts'
 export { jsonLines } from './json-lines.ts'
 export { isObject } from './json-object.ts'
 export { rejectUnknownPinOptions } from './known-options.ts'
@@ -177,16 +169,7 @@ export {
   pinToRead,
 } from './name-resolution.ts'
 export { ObjectReader, type ReadObject } from './object-reader.ts'
-export {
-  type ClusterOverview,
-  type MetricHistory,
-  type PeerOverview,
-  type PeerWork,
-  ROUTING_KINDS,
-  ROUTING_STATES,
-  type RoutingStatus,
-  type ScrubStatus,
-} from './overview.ts'
+export type { ClusterOverview, MetricHistory, PeerOverview, PeerWork, RoutingStatus, ScrubStatus } from './overview.ts'
 export {
   type Alert,
   type GcKey,
@@ -200,14 +183,13 @@ export {
 } from './peer.ts'
 export { findPeer, hasPeerIdForm, type NamedPeer, namedPeerText, peerIdsIn, peerLabels } from './peer-names.ts'
 export type { PeerNetwork } from './peer-network.ts'
-export {
-  type PeerStatus,
-  type PinsetDifference,
-  type PinsetDivergence,
-  type QuorumStatus,
-  type StateAge,
-  SYNC_STATES,
-  type SyncStatus,
+export type {
+  PeerStatus,
+  PinsetDifference,
+  PinsetDivergence,
+  QuorumStatus,
+  StateAge,
+  SyncStatus,
 } from './peer-status.ts'
 export {
   type CidText,
@@ -251,7 +233,7 @@ export {
 } from './pin-kinds.ts'
 export { pinHasName, pinHasText, pinNamesOf, withNamedPins, withoutNamedPins } from './pin-names.ts'
 export { type PinTexts, pinReader } from './pin-reader.ts'
-export { storedPinJson, submittedPinJson } from './pin-writer.ts'
+export { storedPinJson } from './pin-writer.ts'
 export type { Pinset, PinsetPoint, PinsetView, PinWrite, StateJournal, StateListener } from './pinset.ts'
 export type {
   AddedOutput,
@@ -358,4 +340,4 @@ export { decodeLossy, decodeText, notUtf8, Utf8Stream } from './text.ts'
 export { formatTime, isUnsetTime, millisOf, nanosOf, parseTime, parseTypedTime } from './time.ts'
 export { jsonReplacer, withToJson } from './to-json.ts'
 export type { VerifyOptions } from './verify.ts'
-export { dateOf, lastRunOf, type Term, termsOf, versionAt } from './versions.ts'
+export { dateOf, lastRunOf, termsOf, versionAt } from './versions.ts'

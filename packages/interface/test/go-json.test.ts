@@ -1,6 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { jsonFloat, jsonMap, jsonString, pinOf, storedPinJson, submittedPinJson } from '../src/index.ts'
+import { jsonFloat } from '../src/go-json.ts'
+import { jsonMap, jsonString, pinOf, storedPinJson } from '../src/index.ts'
+import { submittedPinJson } from '../src/pin-writer.ts'
 
 describe('strings', () => {
   test('are escaped as Go does', () => {

@@ -1,14 +1,3 @@
-export { formatTime, jsonString, PATH_NAMESPACES, parseTime, pinTypeOf } from '@cluster/interface'
-export type { Access, Answer, Method, Parameter, Route } from '@cluster/interface/api'
-export {
-  type AnswerOf,
-  anyJson,
-  type Codec,
-  filterBitsOf,
-  parseJson,
-  ROUTES,
-  type RouteName,
-  TAR_BODY_BYTES_MAX,
-  TAR_PATHS_MAX,
-  type ValueOf,
-} from '@cluster/interface/api'
+export { formatTime, jsonString, pinTypeOf } from '@cluster/interface'
+export type { Access, Route } from '@cluster/interface/api'
+export { type Codec, filterBitsOf, parseJson, ROUTES, TAR_BODY_BYTES_MAX, TAR_PATHS_MAX } from '@cluster/interface/api'
