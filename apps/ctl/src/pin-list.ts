@@ -17,13 +17,12 @@ import { countOf } from './format/human.ts'
 import { NAMED, NOT_RECORDED, REQUESTED, restoredText } from './format/restored.ts'
 import { listInput } from './standard-input.ts'
 import { printSteps } from './steps.ts'
+import { isUnknownRoute } from './unknown-route.ts'
 
 /** No path is longer, so the input is not a list. */
 const LINE_MAX = 64 * 1024
 /** Maximum number of removals listed in the confirmation prompt. */
 const EXAMPLES = 10
-/** The statuses of a peer that keeps no history. */
-const NO_HISTORY = [400, 404, 405]
 
 const unreadable = (why: string) => new ClientError('reading the standard input', why)
 
@@ -196,9 +195,9 @@ async function* takeUnpinned(cids: Map<string, unknown>, client: Pick<RestClient
       if (cids.size === 0) return
     }
   } catch (err) {
+    if (isUnknownRoute(err)) return
     if (!(err instanceof RestError)) throw err
-    if (!NO_HISTORY.includes(err.status))
-      process.stderr.write(`warning: cannot tell which CIDs were already unpinned: ${escapeError(err.message)}\n`)
+    process.stderr.write(`warning: cannot tell which CIDs were already unpinned: ${escapeError(err.message)}\n`)
   }
 }
 

@@ -1,11 +1,12 @@
 import { RestError } from '@cluster/rest-api/client'
 
 /**
- * Whether an error means that the contacted peer does not implement the requested API route, as with Go peers and
- * earlier releases. Such an error has no `code`, unlike a 404 from a route that exists.
+ * Whether the contacted peer lacks an operation. A Go peer lacks its route, and sends no `code`, unlike with a 404 from a
+ * route that exists. A program that serves a part of `ClusterApi` lacks its handler.
  */
 export const isUnknownRoute = (err: unknown): err is RestError =>
-  err instanceof RestError && [404, 405].includes(err.status) && err.code === undefined
+  err instanceof RestError &&
+  (err.code === undefined ? [404, 405].includes(err.status) : err.code === 'NOT_IMPLEMENTED')
 
 /**
  * Awaits an API call. If the contacted peer does not implement the route, replaces the 404 error with one that explains
@@ -15,7 +16,7 @@ export async function requireRoute<T>(lack: string, call: Promise<T>): Promise<T
   try {
     return await call
   } catch (err) {
-    if (!isUnknownRoute(err)) throw err
+    if (!isUnknownRoute(err) || err.code !== undefined) throw err
     const why = `the contacted peer ${lack}: it is a Go peer or an older release. Upgrade it, or select another peer with --host`
     throw new RestError(err.status, why, undefined, { cause: err })
   }

@@ -18,6 +18,7 @@ import {
   type PeerId,
   type PeerInfo,
   type PeerPinStatus,
+  type PeerRemoval,
   type PeerStatus,
   type Pin,
   type PinExplanation,
@@ -162,6 +163,11 @@ export class FakeClusterApi implements Partial<ClusterApi> {
     this.#called('peerRemove', peer)
     if (this.members.length === 1 && peer === this.self.id) throw new ClusterError('LAST_PEER', {})
     this.members = this.members.filter(({ id }) => id !== peer)
+  }
+
+  async *peerRemoval(peer: PeerId): AsyncIterable<readonly PeerRemoval[]> {
+    await this.peerRemove(peer)
+    yield [{ isRemoved: true, moved: 0, pending: 0, short: 0, why: '' }]
   }
 
   async pin(pin: Pin, options: ChangeOptions = {}): Promise<Pin> {

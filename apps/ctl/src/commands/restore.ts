@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import { type BackupTrailer, errorText, type RestoreOptions } from '@cluster/interface'
-import { type RestClient, RestError } from '@cluster/rest-api/client'
+import type { RestClient } from '@cluster/rest-api/client'
 import type { Rereadable } from '@cluster/runtime/rereadable'
 import { ClientError } from '../client-error.ts'
 import { type Confirm, terminalConfirm } from '../confirm.ts'
@@ -156,9 +156,7 @@ async function keepsHistory(client: RestClient): Promise<boolean> {
     await Array.fromAsync(client.operations({ limit: 1 }))
     return true
   } catch (err) {
-    // Status 400 also means "not supported": the server has the route, but its `ClusterApi` does not implement
-    // `operations`.
-    if (isUnknownRoute(err) || (err instanceof RestError && err.status === 400)) return false
+    if (isUnknownRoute(err)) return false
     throw err
   }
 }

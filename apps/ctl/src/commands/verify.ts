@@ -1,10 +1,11 @@
 import { Args, Flags } from '@cluster/cli'
 import type { CidText, ReplicaHealth } from '@cluster/interface'
-import { type RestClient, RestError } from '@cluster/rest-api/client'
+import type { RestClient } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { EXIT, SilentExit } from '../client-error.ts'
 import { checkText, isClean, replicaShortage, replicaShortages } from '../format/check.ts'
 import { resolveCid } from '../pin-names.ts'
+import { isUnknownRoute } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Verify extends BaseCommand {
@@ -53,9 +54,6 @@ codec or hash function is not supported.`
   }
 }
 
-/** The HTTP statuses with which a peer responds if it does not support replica counts. */
-const NOT_SUPPORTED = [400, 404, 405]
-
 /** Describes any under-replication. Undefined if there is none, or if the contacted peer does not count replicas. */
 async function shortageOf(
   client: RestClient,
@@ -69,7 +67,7 @@ async function shortageOf(
   try {
     return replicaShortages(counted ?? (await client.replicaHealth()))
   } catch (err) {
-    if (err instanceof RestError && NOT_SUPPORTED.includes(err.status)) return undefined
+    if (isUnknownRoute(err)) return undefined
     throw err
   }
 }

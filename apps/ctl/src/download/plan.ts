@@ -2,7 +2,7 @@
 import { lstatSync } from 'node:fs'
 import { posix } from 'node:path'
 import type { ContentEntry } from '@cluster/interface'
-import { type RestClient, RestError } from '@cluster/rest-api/client'
+import type { RestClient } from '@cluster/rest-api/client'
 import { TAR_BODY_BYTES_MAX, TAR_PATHS_MAX } from '@cluster/rest-api/contract'
 import { mayBeSideFile } from '../side-file.ts'
 import { isUnknownRoute } from '../unknown-route.ts'
@@ -179,7 +179,7 @@ export async function planDownload(client: RestClient, path: string, target: Tar
     return await planOf(entries, target, stage)
   } catch (err) {
     // A program's own `ClusterApi` may serve downloads, and refuse listings.
-    if (!(err instanceof RestError && err.status === 400) && !isUnknownRoute(err)) throw err
+    if (!isUnknownRoute(err)) throw err
     return everything(target.existing, stage)
   } finally {
     await entries.return(undefined)

@@ -1,10 +1,11 @@
 import type { CidText, Pin } from '@cluster/interface'
-import { type RestClient, RestError } from '@cluster/rest-api/client'
+import type { RestClient } from '@cluster/rest-api/client'
 import { inParallel } from '@cluster/runtime/parallel'
 import { ClientError } from '../client-error.ts'
 import type { Confirm } from '../confirm.ts'
 import { NOT_RECORDED, REQUESTED, stillRequestedWarning, undoHint, unheldWarning } from '../format/restored.ts'
 import { uploadWithinRate } from '../rate-limit.ts'
+import { isUnknownRoute } from '../unknown-route.ts'
 import { CONCURRENCY, guarded } from './calls.ts'
 import { changesOf, type MirrorPlan, type MirrorSource, type PlannedPin, planMirror } from './mirror-plan.ts'
 import type { Progress } from './progress.ts'
@@ -13,11 +14,6 @@ import { Target, type TargetClient } from './target.ts'
 const THE_CLUSTER = 'the cluster'
 /** Maximum number of removals listed in the confirmation prompt. */
 const EXAMPLES = 10
-/**
- * The HTTP statuses which mean that a server has no operation history. Go peers return them. Status 400 comes from a
- * server whose `ClusterApi` does not implement the history methods.
- */
-const NO_ROUTE: ReadonlySet<number> = new Set([400, 404, 405, 501])
 
 export interface MirrorDeps {
   readonly client: TargetClient & Pick<RestClient, 'operations'>
@@ -101,7 +97,7 @@ export class Mirror {
       await Array.fromAsync(this.#deps.client.operations({ limit: 1 }))
       return true
     } catch (err) {
-      if (!(err instanceof RestError && NO_ROUTE.has(err.status))) throw err
+      if (!isUnknownRoute(err)) throw err
     }
     if (!this.#hasWarned && (removals.length > 0 || pins.values().some(({ isNew }) => !isNew))) {
       this.#hasWarned = true
