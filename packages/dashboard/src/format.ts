@@ -1,16 +1,4 @@
-const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB']
-
-/** Formats a byte count with a human-readable unit. */
-export const bytes = (value: bigint | number): string => {
-  let amount = Number(value)
-  let unit = 0
-  while (Math.abs(amount) >= 999.5 && unit < UNITS.length - 1) {
-    amount /= 1000
-    unit++
-  }
-  const digits = unit === 0 || amount >= 99.95 ? 0 : 1
-  return `${amount.toLocaleString('en', { maximumFractionDigits: digits })} ${UNITS[unit]}`
-}
+export { formatBytes as bytes } from '@cluster/interface'
 
 export const number = (value: number): string => value.toLocaleString('en')
 

@@ -132,6 +132,7 @@ export {
 } from './errors.ts'
 export { escapeControls } from './escape-controls.ts'
 export { decodeFileName, encodeFileName } from './file-name.ts'
+export { formatBytes } from './format-bytes.ts'
 export type {
   BlockReader,
   Denylist,

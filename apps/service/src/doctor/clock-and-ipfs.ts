@@ -1,6 +1,6 @@
 import { readdir, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { errorText, isClusterError, type Logger } from '@cluster/interface'
+import { errorText, formatBytes, isClusterError, type Logger } from '@cluster/interface'
 import { KuboConnector } from '@cluster/ipfs-connector'
 import { systemClock } from '@cluster/runtime'
 import { measureDisk } from '@cluster/runtime/files'
@@ -114,9 +114,9 @@ async function checkEmbedded({
   const existing = await nearestExistingFolder(folder)
   try {
     const { free } = await measureDisk(existing)
-    const text = `embedded in ${folder}: ${gigabytes(free)} free on its disk`
+    const text = `embedded in ${folder}: ${formatBytes(free)} free on its disk`
     if (storage_max === WHOLE_DISK) return [pass('IPFS', text)]
-    const limited = `${text}, storage_max is ${gigabytes(storage_max)}`
+    const limited = `${text}, storage_max is ${formatBytes(storage_max)}`
     if (free >= storage_max) return [pass('IPFS', limited)]
     return [warn('IPFS', limited, 'lower ipfs_connector.embedded.storage_max, or use a larger disk')]
   } catch (err) {
@@ -131,5 +131,3 @@ async function nearestExistingFolder(folder: string): Promise<string> {
   )
   return exists || dirname(folder) === folder ? folder : nearestExistingFolder(dirname(folder))
 }
-
-const gigabytes = (bytes: number): string => `${(bytes / 1e9).toFixed(1)} GB`

@@ -1,4 +1,5 @@
 import { diskSpaceOf } from '@cluster/core'
+import { formatBytes } from '@cluster/interface'
 import { modeOf } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { type Finding, fail, failed, pass, warn } from './finding.ts'
@@ -10,12 +11,10 @@ export async function checkStateDisk(config: ServiceConfig): Promise<Finding> {
   const { path } = modeOf(config).folder
   try {
     const { free, reserve, isLow } = await diskSpaceOf(path)
-    const text = `${megabytes(free)} free for ${path}, with a reserve of ${megabytes(reserve)}`
+    const text = `${formatBytes(free)} free for ${path}, with a reserve of ${formatBytes(reserve)}`
     if (isLow) return fail(SUBJECT, `${text}: the peer refuses new pins`, FIX)
     return free < 2 * reserve ? warn(SUBJECT, text, FIX) : pass(SUBJECT, text)
   } catch (err) {
     return failed(SUBJECT, err)
   }
 }
-
-const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`

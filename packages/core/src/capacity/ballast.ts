@@ -1,11 +1,10 @@
 import { randomFillSync } from 'node:crypto'
 import { appendFile, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import type { Clock, Logger, Startable } from '@cluster/interface'
+import { type Clock, formatBytes, type Logger, type Startable } from '@cluster/interface'
 import { Loop } from '@cluster/runtime'
 import { measureDisk } from '@cluster/runtime/files'
 import { BALLAST_FILE } from '@cluster/runtime/folder-swap'
-import { formatBytes } from './space.ts'
 
 const MB = 1_000_000
 /** Enough to open every LevelDB, each of which rewrites its log then, and for a few compactions. */

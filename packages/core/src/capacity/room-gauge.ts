@@ -1,7 +1,7 @@
-import type { AbortOptions, Clock, Logger } from '@cluster/interface'
+import { type AbortOptions, type Clock, formatBytes, type Logger } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import type { IpfsPort } from '../common/ipfs/index.ts'
-import { formatBytes, type Space, type SpaceDeps, spaceOf } from './space.ts'
+import { type Space, type SpaceDeps, spaceOf } from './space.ts'
 
 /**
  * The assumed maximum download rate (1 GB/s). A free-space measurement stays valid for as long as it would take to fill

@@ -3,6 +3,7 @@ import {
   type CidText,
   ClusterError,
   errorText,
+  formatBytes,
   isClusterError,
   isOneOf,
   type PeerId,
@@ -19,7 +20,6 @@ import type { PinSizes } from './pin-sizes.ts'
 import { RetrySlot } from './retry-slot.ts'
 import type { RoomGauge } from './room-gauge.ts'
 import { isDagPb, sizeFromRoot } from './root-size.ts'
-import { formatBytes } from './space.ts'
 
 /**
  * If more than this many bytes are free, a pin's size is not checked until its download is running. A small pin

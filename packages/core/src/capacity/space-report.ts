@@ -1,6 +1,5 @@
-import type { Metric } from '@cluster/interface'
+import { formatBytes, type Metric } from '@cluster/interface'
 import * as z from 'zod'
-import { formatBytes } from './space.ts'
 
 /** A ping lists the pins that have recently failed for lack of space. This is the maximum length of that list. */
 export const NO_SPACE_MAX = 5

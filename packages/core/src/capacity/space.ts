@@ -60,11 +60,3 @@ export const defaultReserve = (capacity: bigint): bigint => min(capacity / DEFAU
 export const min = (a: bigint, b: bigint): bigint => (a < b ? a : b)
 
 export const isFull = ({ free, reserve }: Space): boolean => free <= reserve
-
-const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'] as const
-
-/** Formats a size for messages, such as `22.8 MB`. */
-export function formatBytes(bytes: number): string {
-  const exponent = Math.min(Math.floor(Math.log10(Math.max(bytes, 1)) / 3), UNITS.length - 1)
-  return `${Number((Math.max(bytes, 0) / 1000 ** exponent).toFixed(1))} ${UNITS[exponent]}`
-}

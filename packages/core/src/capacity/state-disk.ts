@@ -1,6 +1,5 @@
-import { type Clock, ClusterError, type Logger, type PeerId, type Startable } from '@cluster/interface'
+import { type Clock, ClusterError, formatBytes, type Logger, type PeerId, type Startable } from '@cluster/interface'
 import { Ballast, type DiskSpace, diskSpaceOf } from './ballast.ts'
-import { formatBytes } from './space.ts'
 
 /** What a bulk request may spool even below the reserve, so that thousands of unpins still get through. */
 const SPOOL_ALLOWANCE = 1_000_000

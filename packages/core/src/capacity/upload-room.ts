@@ -4,6 +4,7 @@ import {
   type Clock,
   ClusterError,
   errorText,
+  formatBytes,
   isClusterError,
   type PeerId,
   type Timer,
@@ -12,7 +13,6 @@ import { pause } from '@cluster/runtime'
 import type { IpfsPort } from '../common/ipfs/index.ts'
 import type { Garbage } from './garbage.ts'
 import type { RoomGauge } from './room-gauge.ts'
-import { formatBytes } from './space.ts'
 
 /** How long a batch waits for room. Its sender drops a destination that holds up the others for 30 s. */
 const WAIT_MS = 20_000

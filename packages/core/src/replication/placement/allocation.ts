@@ -1,5 +1,12 @@
-import { type AbortOptions, type Allocator, isClusterError, type PeerId, type Pin, PinKey } from '@cluster/interface'
-import { formatBytes } from '../../capacity/space.ts'
+import {
+  type AbortOptions,
+  type Allocator,
+  formatBytes,
+  isClusterError,
+  type PeerId,
+  type Pin,
+  PinKey,
+} from '@cluster/interface'
 import { domainsOf } from '../replicas/domains.ts'
 import { isUp } from '../replicas/up.ts'
 import { allocate } from './allocator/allocate.ts'
