@@ -48,7 +48,7 @@ it('peers maintenance sends the duration and rejects an invalid one', async () =
 
 it('rebalance prints the plan, and moves only without --dry-run', async () => {
   const { api, host } = await startCluster()
-  const peers = [{ peer: OTHER, pins: 0, planned: 4 }]
+  const peers = [{ peer: OTHER, pins: 0, planned: 4, bytes: 0, plannedBytes: 0 }]
   Object.assign(api, {
     async *rebalance({ isDryRun, perSecond }: { isDryRun: boolean; perSecond: number }) {
       yield [{ moved: 0, left: 4, peers }]
@@ -56,8 +56,8 @@ it('rebalance prints the plan, and moves only without --dry-run', async () => {
     },
   })
   const run = async (...args: string[]) => (await runProgram(['-l', host, 'rebalance', ...args])).stdout
-  expect(await run('--dry-run')).toBe(`${OTHER} | 0 pins -> 4\n4 pins to move\n`)
-  expect(await run('--rate', '4')).toBe(`${OTHER} | 0 pins -> 4\n4 pins moved\n`)
+  expect(await run('--dry-run')).toBe(`${OTHER} | 0 pins -> 4 | 0 B\n4 pins to move\n`)
+  expect(await run('--rate', '4')).toBe(`${OTHER} | 0 pins -> 4 | 0 B\n4 pins moved\n`)
   expect(await run('--rate', '-1')).toContain('not a number from 1 to 1000')
 })
 

@@ -51,17 +51,15 @@ async function start(name: string, files: Readonly<Record<string, string>>, gate
       const paths = Object.keys(files)
       yield ('' in files || !includesSelf ? paths : ['./', ...paths]).map(entryOf)
     },
-    async fileAt(path: string) {
+    async dagAt(path: string) {
       const below = path.slice(`/ipfs/${CID}/`.length)
       const text = files[below]
       if (text === undefined && below === '') throw new ClusterError('BAD_REQUEST', { why: 'not a file' })
       if (text === undefined) throw new ClusterError('PATH_NOT_FOUND', { path })
-      return {
-        ...entryOf(below),
-        async *read({ start = 0, end = text.length } = {}) {
-          yield Buffer.from(text).subarray(start, end)
-        },
+      async function* read({ start = 0, end = text?.length } = {}) {
+        yield Buffer.from(text ?? '').subarray(start, end)
       }
+      return { file: { ...entryOf(below), read } }
     },
     async *editPins(_: unknown, edit: PinEdit) {
       state.edit = edit

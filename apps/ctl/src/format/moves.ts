@@ -50,9 +50,8 @@ export const movesText = (moves: Moves): string =>
     .join('\n')
 
 export function rebalanceText({ moved, reverted, left, peers, progress }: Rebalance): string {
-  const shares = peers.map(({ peer, pins, planned, bytes, plannedBytes = bytes }) => {
+  const shares = peers.map(({ peer, pins, planned, bytes, plannedBytes }) => {
     const counts = `${peer} | ${countOf(pins, 'pin')}${pins === planned ? '' : ` -> ${planned}`}`
-    if (bytes === undefined || plannedBytes === undefined) return counts
     return `${counts} | ${bytesText(bytes)}${bytes === plannedBytes ? '' : ` -> ${bytesText(plannedBytes)}`}`
   })
   const done = moved > 0 || reverted ? `${countOf(moved, 'pin')} moved` : 'Nothing to move'
