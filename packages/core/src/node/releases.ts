@@ -9,14 +9,14 @@ import { accountsVersionOf } from '../common/rpc/release.ts'
  */
 export function replicationGuard(
   { accountLog }: Pick<ConsensusSession, 'accountLog'>,
-  releases: Pick<MemberReleases, 'of' | 'refuseIfOld'>,
+  releases: Pick<MemberReleases, 'of'>,
   logger: Logger,
 ): (peer: PeerId, signal: AbortSignal) => Promise<void> {
   const refused = new Set<PeerId>()
   return async (peer, signal) => {
     // Only a member that is known to be unfit is refused, so that a failing RPC cannot cost the quorum.
     const release = await releases.of(peer, { signal }).catch(() => undefined)
-    releases.refuseIfOld(peer)
+    if (release === 'old') throw new ClusterError('OLD_RELEASE', { peers: [peer] })
     if (accountLog === undefined) return
     const { isInUse, version } = new Tables(accountLog.rows)
     if (!isInUse || release === undefined || accountsVersionOf(release) >= version) return void refused.delete(peer)
