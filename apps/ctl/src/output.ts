@@ -1,6 +1,7 @@
 import { once } from 'node:events'
+import { jsonString } from '@cluster/interface'
+import type { Codec } from '@cluster/interface/api'
 import type { RestError } from '@cluster/rest-api/client'
-import { type Codec, jsonString } from '@cluster/rest-api/contract'
 import { escapeError, escapeStrings } from './format/escape.ts'
 import { indentJson } from './format/json.ts'
 

@@ -2,8 +2,8 @@
 
 export { Args, Flags } from '@cluster/cli'
 export { defaultPinOptions, PinType, parseGoDuration, TrackerStatus } from '@cluster/interface'
+export { ROUTES } from '@cluster/interface/api'
 export { createClient, RestError } from '@cluster/rest-api/client'
-export { ROUTES } from '@cluster/rest-api/contract'
 export { ClientError } from './client-error.ts'
 export { BaseCommand, type GlobalFlags, type Session } from './commands/base-command.ts'
 export type { Output } from './output.ts'

@@ -1,6 +1,6 @@
 import type { RestoredPin } from '@cluster/interface'
+import { ROUTES } from '@cluster/interface/api'
 import { RestError } from '@cluster/rest-api/client'
-import { ROUTES } from '@cluster/rest-api/contract'
 import { EXIT, SilentExit } from './client-error.ts'
 import { escapeForTerminal } from './format/escape.ts'
 import {

@@ -13,8 +13,8 @@ import {
   type RestoredPin,
   withRequesters,
 } from '@cluster/interface'
+import { ROUTES } from '@cluster/interface/api'
 import { cidFromBytes } from '@cluster/interface/forms'
-import { ROUTES } from '@cluster/rest-api/contract'
 import { withTrailer } from '@cluster/runtime/backup'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { escapeStrings } from '../src/format/escape.ts'

@@ -4,7 +4,7 @@ import { createServer, type Server } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { type GlobalPinInfo, pinOf } from '@cluster/interface'
-import { type Codec, ROUTES } from '@cluster/rest-api/contract'
+import { type Codec, ROUTES } from '@cluster/interface/api'
 import {
   readAdded,
   readAlerts,

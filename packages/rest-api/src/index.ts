@@ -1,6 +1,6 @@
 /**
- * The REST API of IPFS Cluster, as a fastify plugin and as a server. The IPFS proxy, the pinning service, the typed
- * client and the contract have their own entry points (`@cluster/rest-api/proxy`, ...).
+ * The REST API of IPFS Cluster, as a fastify plugin and as a server. The IPFS proxy, the pinning service and the typed
+ * client have their own entry points (`@cluster/rest-api/proxy`, ...).
  *
  * @example
  * ```ts

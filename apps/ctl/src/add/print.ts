@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
 import type { AddedOutput } from '@cluster/interface'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { escapeForTerminal } from '../format/escape.ts'
 import { addedText } from '../format/text.ts'
 import type { Output } from '../output.ts'

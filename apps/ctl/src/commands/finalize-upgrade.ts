@@ -1,5 +1,5 @@
 import { Flags } from '@cluster/cli'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { ClientError } from '../client-error.ts'
 import { terminalConfirm } from '../confirm.ts'
 import { requireRoute } from '../unknown-route.ts'

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import type { HistoryEntry, OperationSummary } from '@cluster/interface'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { ClientError, EXIT, SilentExit } from '../client-error.ts'
 import { terminalConfirm } from '../confirm.ts'
 import { tableFlag } from '../flags.ts'

@@ -1,7 +1,7 @@
 import { Args, Flags } from '@cluster/cli'
 import type { ContentEntry } from '@cluster/interface'
+import { ROUTES } from '@cluster/interface/api'
 import { RestError } from '@cluster/rest-api/client'
-import { ROUTES } from '@cluster/rest-api/contract'
 import { requiredArgument } from '../arguments.ts'
 import { ClientError, DownloadError, EXIT } from '../client-error.ts'
 import { treeAt } from '../download/tree.ts'

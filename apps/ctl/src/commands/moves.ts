@@ -1,7 +1,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { Args, Flags } from '@cluster/cli'
 import type { Moves as Status } from '@cluster/interface'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { ClientError, EXIT } from '../client-error.ts'
 import { countOf } from '../format/human.ts'
 import { movesText, pausedText, progressText } from '../format/moves.ts'

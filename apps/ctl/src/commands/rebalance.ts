@@ -1,6 +1,6 @@
 import { Flags } from '@cluster/cli'
 import type { Rebalance as Progress } from '@cluster/interface'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { ClientError } from '../client-error.ts'
 import { countOf } from '../format/human.ts'
 import { pausedText, progressText, rebalanceText } from '../format/moves.ts'

@@ -1,7 +1,7 @@
 import { Args, Flags } from '@cluster/cli'
 import type { GlobalPinInfo } from '@cluster/interface'
+import { ROUTES } from '@cluster/interface/api'
 import { RestError } from '@cluster/rest-api/client'
-import { ROUTES } from '@cluster/rest-api/contract'
 import { ClientError } from '../client-error.ts'
 import { impliedWaitFlag } from '../flags.ts'
 import { countOf } from '../format/human.ts'

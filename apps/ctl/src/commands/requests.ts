@@ -1,6 +1,6 @@
 import { Flags } from '@cluster/cli'
 import { millisOf, NAME_MATCHES, REQUEST_STATUSES, type RequestQuery } from '@cluster/interface'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import {
   choicesArgument,
   eachArgument,

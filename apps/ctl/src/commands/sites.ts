@@ -8,8 +8,8 @@ import {
   type Site,
   TrackerStatus,
 } from '@cluster/interface'
+import { ROUTES } from '@cluster/interface/api'
 import { RestError, shareUrl, siteUrl } from '@cluster/rest-api/client'
-import { ROUTES } from '@cluster/rest-api/contract'
 import { cidArgument, eachArgument, requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { waitTimeoutFlag } from '../flags.ts'

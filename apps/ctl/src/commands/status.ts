@@ -1,7 +1,7 @@
 import { Flags } from '@cluster/cli'
 import type { GlobalPinInfo, PeerStatus } from '@cluster/interface'
+import { filterBitsOf, ROUTES } from '@cluster/interface/api'
 import type { RestClient, StatusSelection } from '@cluster/rest-api/client'
-import { filterBitsOf, ROUTES } from '@cluster/rest-api/contract'
 import { selectionArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { addWaitFlags, consistentFlag, selectionFlags, tableFlag } from '../flags.ts'

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import { millisOf, SCOPES, TOKEN_PREFIX } from '@cluster/interface'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { choicesArgument, eachArgument, expireArgument, requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { listedTokenText, tokenText } from '../format/accounts.ts'

@@ -1,7 +1,7 @@
 import { Args, Flags } from '@cluster/cli'
 import type { CidText, ReplicaHealth } from '@cluster/interface'
+import { ROUTES } from '@cluster/interface/api'
 import type { RestClient } from '@cluster/rest-api/client'
-import { ROUTES } from '@cluster/rest-api/contract'
 import { EXIT, SilentExit } from '../client-error.ts'
 import { checkText, isClean, replicaShortage, replicaShortages } from '../format/check.ts'
 import { resolveCid } from '../pin-names.ts'

@@ -1,4 +1,4 @@
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { BaseCommand } from './base-command.ts'
 
 export class Version extends BaseCommand {

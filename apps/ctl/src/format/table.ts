@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import type { Codec } from '@cluster/rest-api/contract'
+import type { Codec } from '@cluster/interface/api'
 import measure from 'fast-string-truncated-width'
 import { ClientError } from '../client-error.ts'
 import type { Output } from '../output.ts'

@@ -1,5 +1,4 @@
-import { millisOf, type UnixNanos } from '@cluster/interface'
-import { formatTime } from '@cluster/rest-api/contract'
+import { formatTime, millisOf, type UnixNanos } from '@cluster/interface'
 
 const two = (n: number): string => String(n).padStart(2, '0')
 

@@ -1,7 +1,7 @@
 /** How the versions of a name are listed. */
 
 import { dateOf, isIncompleteVersion, keptTerms, nanosOf, type PinRequest, pinMarks } from '@cluster/interface'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import type { Output } from '../output.ts'
 import { requestText } from './accounts.ts'
 import { humanBytes } from './human.ts'

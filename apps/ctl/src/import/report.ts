@@ -1,5 +1,5 @@
 import type { Pin } from '@cluster/interface'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { pinText } from '../format/text.ts'
 import type { Output } from '../output.ts'
 import { StatusLine } from '../status-line.ts'

@@ -1,5 +1,5 @@
 import type { AddedOutput } from '@cluster/interface'
-import { parseJson, ROUTES } from '@cluster/rest-api/contract'
+import { parseJson, ROUTES } from '@cluster/interface/api'
 import { signal } from '@preact/signals'
 import { dateTime } from '../format.ts'
 import { exceededText } from './accounts/quota.ts'

@@ -1,5 +1,5 @@
 import type { ConfigReload } from '@cluster/interface'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { escapeError } from '../../format/escape.ts'
 import { BaseCommand } from '../base-command.ts'
 

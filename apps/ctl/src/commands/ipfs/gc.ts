@@ -1,7 +1,7 @@
 import { Flags } from '@cluster/cli'
 import type { PeerId, RepoGc } from '@cluster/interface'
+import { ROUTES } from '@cluster/interface/api'
 import type { RestClient } from '@cluster/rest-api/client'
-import { ROUTES } from '@cluster/rest-api/contract'
 import { ClientError } from '../../client-error.ts'
 import { escapeForTerminal, escapeStrings } from '../../format/escape.ts'
 import { freedText } from '../../format/freed.ts'

@@ -1,5 +1,5 @@
 import { Args } from '@cluster/cli'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { BaseCommand } from '../base-command.ts'
 
 export class LogLevel extends BaseCommand {

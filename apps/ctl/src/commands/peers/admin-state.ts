@@ -1,4 +1,4 @@
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { adminStateText } from '../../format/text.ts'
 import { BaseCommand } from '../base-command.ts'
 

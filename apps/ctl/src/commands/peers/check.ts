@@ -1,7 +1,7 @@
 import { Args, Flags } from '@cluster/cli'
 import type { PeerCheck, PeerId } from '@cluster/interface'
+import { ROUTES } from '@cluster/interface/api'
 import type { RestClient } from '@cluster/rest-api/client'
-import { ROUTES } from '@cluster/rest-api/contract'
 import { ClientError, EXIT, SilentExit } from '../../client-error.ts'
 import { peerCheckText, readingText } from '../../format/replicas.ts'
 import { PEER_HELP, peersArgument } from '../../peer-arguments.ts'

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import type { PeerDrain } from '@cluster/interface'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
 import { departureLine, pausedText } from '../../format/moves.ts'

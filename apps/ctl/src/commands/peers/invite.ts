@@ -1,6 +1,6 @@
 import { Flags } from '@cluster/cli'
 import { type Invitation, type InviteOptions, isInvitationId, isLoopback, type NewInvitation } from '@cluster/interface'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { ClientError } from '../../client-error.ts'
 import { durationArgument } from '../../duration.ts'
 import { escapeStrings } from '../../format/escape.ts'

@@ -1,4 +1,4 @@
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { tableFlag } from '../../flags.ts'
 import { peerColumns, peerNames, peerOverviews } from '../../format/columns.ts'
 import { isTable, printList } from '../../format/table.ts'

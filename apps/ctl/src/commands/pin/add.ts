@@ -1,5 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { pinOptionsArgument, readsList } from '../../arguments.ts'
 import { pinByCidFlags, pinOptionFlags, statusFlags } from '../../flags.ts'
 import { pinText } from '../../format/text.ts'

@@ -1,5 +1,5 @@
 import { Args } from '@cluster/cli'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { consistentFlag } from '../../flags.ts'
 import { explanationText } from '../../format/explanation.ts'
 import { resolveCids } from '../../pin-names.ts'

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
-import { PinType } from '@cluster/interface'
-import { pinTypeOf, ROUTES } from '@cluster/rest-api/contract'
+import { PinType, pinTypeOf } from '@cluster/interface'
+import { ROUTES } from '@cluster/interface/api'
 import { selectionArgument } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
 import { consistentFlag, selectionFlags, tableFlag } from '../../flags.ts'

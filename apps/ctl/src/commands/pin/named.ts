@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import type { PinRequest } from '@cluster/interface'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { pathArgument, pinOptionsArgument, requiredArgument } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
 import { addWaitFlags, pinByCidFlags, pinOptionFlags } from '../../flags.ts'

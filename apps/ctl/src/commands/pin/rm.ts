@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import { ADMIN_ACCOUNT, type Pin, pinMarks, pinViews } from '@cluster/interface'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { cidArgument, eachArgument, readsList } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
 import { filterFlag, statusFlags } from '../../flags.ts'

@@ -1,6 +1,6 @@
 import type { Pin } from '@cluster/interface'
+import { type Codec, ROUTES } from '@cluster/interface/api'
 import { RestError, type WhoAmI } from '@cluster/rest-api/client'
-import { type Codec, ROUTES } from '@cluster/rest-api/contract'
 import { ClientError } from '../../client-error.ts'
 import { escapeForTerminal } from '../../format/escape.ts'
 import { pinText, statusText } from '../../format/text.ts'

@@ -1,5 +1,5 @@
 import { Args } from '@cluster/cli'
-import { ROUTES } from '@cluster/rest-api/contract'
+import { ROUTES } from '@cluster/interface/api'
 import { cidArgument, expireArgument } from '../../arguments.ts'
 import { pinOptionFlags, statusFlags } from '../../flags.ts'
 import { currentPin, isVersion, pathToPin, resolveName, useSet } from '../../pin-names.ts'
