@@ -1,82 +1,27 @@
-import {
-  type AbortOptions,
-  assertNotDiverged,
-  type Clock,
-  ClusterError,
-  type ConsensusSession,
-  type PeerId,
-  type StateReader,
-} from '@cluster/interface'
+import { type AbortOptions, assertNotDiverged, ClusterError } from '@cluster/interface'
 import { PEER_CALL_NAMES } from '@cluster/interface/api'
-import type { Capacity } from '../capacity/capacity.ts'
-import type { ConsensusPolicy } from '../common/consensus-policy.ts'
-import type { IpfsPort } from '../common/ipfs/index.ts'
 import { HOLDINGS } from '../common/rpc/holdings.ts'
-import type { NodeKind } from '../common/rpc/member-nodes.ts'
-import type { MemberRecords } from '../common/rpc/member-records.ts'
-import type { MemberReleases } from '../common/rpc/member-releases.ts'
 import { RUN_BYTES } from '../common/rpc/pull.ts'
 import type { LocalPeer } from '../common/rpc/remote-peers.ts'
-import type { MonitorService } from '../membership/monitor/index.ts'
-import type { PeersDeps } from '../membership/peers/deps.ts'
-import {
-  allPeers,
-  type HostInfo,
-  ownInfo,
-  ownLinks,
-  type PeerService,
-  type SwarmLinks,
-} from '../membership/peers/index.ts'
+import { allPeers, ownInfo, ownLinks } from '../membership/peers/index.ts'
 import { encodeHoldings } from '../membership/peers/sources.ts'
-import type { Placement } from '../replication/placement/index.ts'
 import { sealBatch } from '../replication/placement/unshared-writes.ts'
-import type { ReplicaObserver } from '../replication/replicas/observer.ts'
 import { hasContentToHandOver } from '../replication/retention/index.ts'
-import type { AccountService, CredentialPolicy } from '../services/accounts/index.ts'
-import type { GcDeps } from '../services/content/gc.ts'
 import { collectLocalGarbage } from '../services/content/index.ts'
-import type { BlockSource } from '../services/gateway/source.ts'
 import { firstOrphans } from '../storage/adoption/first-orphans.ts'
-import type { Orphans } from '../storage/adoption/store.ts'
-import type { BlockStore, ReplicaChecker } from '../storage/blocks/index.ts'
 import { hasContent } from '../storage/history/content-check.ts'
-import type { UndoDeps } from '../storage/history/deps.ts'
 import { purgeHere } from '../storage/history/purge.ts'
 import { historyPage } from '../storage/history/sync.ts'
-import type { ControlledTracker } from '../storage/tracker/controlled-tracker.ts'
-import type { PinNeeds } from '../storage/tracker/deps.ts'
 import { register } from './register.ts'
+import type { CapacityParts } from './wiring/capacity.ts'
+import type { CommonParts } from './wiring/common.ts'
 import type { Features } from './wiring/features.ts'
+import type { MembershipParts } from './wiring/membership.ts'
+import type { ReplicationParts } from './wiring/replication.ts'
+import type { ServiceParts } from './wiring/services/services.ts'
+import type { StorageParts } from './wiring/storage.ts'
 
-export interface LocalPeerDeps {
-  readonly state: Pick<StateReader, 'get'>
-  readonly ipfs: Pick<IpfsPort, 'blockGetRun' | 'pinLsCid' | 'repoStat' | 'swarmPeers'>
-  readonly tracker: ControlledTracker
-  readonly store: BlockStore
-  readonly orphans: Orphans | undefined
-  readonly self: PeerId
-  readonly version: string
-  readonly policy: ConsensusPolicy
-  readonly consensus: ConsensusSession
-  readonly credentials: CredentialPolicy
-  readonly releases: Pick<MemberReleases, 'recorded'>
-  readonly nodes: Pick<MemberRecords<NodeKind>, 'recorded'>
-  readonly needs: PinNeeds
-  readonly host: Pick<HostInfo, 'webhooks'>
-  readonly capacity: Capacity
-  readonly links: SwarmLinks
-  readonly checker: ReplicaChecker
-  readonly replicas: ReplicaObserver
-  readonly peers: PeerService
-  readonly monitoring: MonitorService
-  readonly placement: Placement
-  readonly blocks: BlockSource
-  readonly accounts: AccountService
-  readonly peersDeps: PeersDeps
-  readonly undoDeps: UndoDeps
-  readonly gcDeps: GcDeps
-  readonly clock: Clock
-}
+type LocalPeerDeps = CommonParts & CapacityParts & MembershipParts & StorageParts & ReplicationParts & ServiceParts
 
 /** The calls that prepare this peer for accounts. */
 function accountCallsOf(
@@ -100,7 +45,7 @@ function accountCallsOf(
 
 /** Implements the RPC methods that other peers call on this one. */
 export const localPeerOf = (deps: LocalPeerDeps, features: Features): LocalPeer => {
-  const { tracker, ipfs, store, consensus, peers, monitoring, placement } = deps
+  const { gatedTracker: tracker, watchedIpfs: ipfs, blockStore: store, consensus, peers, monitoring, placement } = deps
   const { policy, checker, needs, clock, peersDeps, undoDeps, gcDeps } = deps
   const collect = (options: { isForced?: boolean } & AbortOptions) =>
     policy.allowsRemoteGc
@@ -122,7 +67,7 @@ export const localPeerOf = (deps: LocalPeerDeps, features: Features): LocalPeer 
     info: (options) => ownInfo(peersDeps, options),
     peers: (options) => allPeers(peersDeps, options),
     recordedRelease: async (peer) => deps.releases.recorded(peer),
-    recordedNode: async (peer) => deps.nodes.recorded(peer),
+    recordedNode: async (peer) => deps.backupGuard.nodes.recorded(peer),
     links: (silent, options) => ownLinks(peersDeps, silent, options),
     peerAdd: (added, { from, ...options }) => peers.addFor(from, added, options),
     peerRemove: (removed, { from, ...options }) =>
@@ -145,7 +90,7 @@ export const localPeerOf = (deps: LocalPeerDeps, features: Features): LocalPeer 
     blockGet: async (cid, options) => (await pullBlocks({ cids: [cid], bytesMax: 0 }, options))[0] ?? new Uint8Array(),
     blockOwners: (cid, options) => deps.blocks.ownersOf(cid, options),
     async storesWhole(cid, options) {
-      const pin = await deps.state.get(cid)
+      const pin = await deps.gatedPinset.get(cid)
       return pin !== undefined && hasContentToHandOver({ ipfs, checker, needs }, pin, options)
     },
     async holdings(cids, options) {
@@ -154,7 +99,7 @@ export const localPeerOf = (deps: LocalPeerDeps, features: Features): LocalPeer 
       if (holdings.some((holding) => HOLDINGS[holding] !== 'none')) void deps.links.connectTo(options.from)
       return holdings
     },
-    orphans: (options) => firstOrphans(deps.orphans, options),
+    orphans: (options) => firstOrphans(deps.adoption, options),
     hasContent: (wanted, options) => hasContent(undoDeps, wanted, options),
     readReplica: (request, options) => deps.replicas.readHere(request, options),
     repoGcLocal: collect,

@@ -1,11 +1,11 @@
 import type { Startable } from '@cluster/interface'
 import type { LocalPeer } from '../../common/rpc/remote-peers.ts'
 import { type Cluster, clusterOf } from '../cluster.ts'
+import { localPeerOf } from '../local-peer.ts'
 import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
-import type { Tasks } from '../tasks.ts'
+import { Tasks } from '../tasks.ts'
 import { type CapacityParts, wireCapacity } from './capacity.ts'
 import { type CommonParts, type Opened, wireCommon } from './common.ts'
-import { type FacadeInputs, wireLocalPeer, wireTasks } from './facades.ts'
 import { featuresOf } from './features.ts'
 import { type MembershipParts, wireMembership } from './membership.ts'
 import { type ReplicationParts, wireReplication } from './replication.ts'
@@ -58,15 +58,14 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   ]
   for (const part of stored) await part.load()
   const services = wireServices({ ports, common, capacity, membership, storage, replication })
-  const groups = { common, capacity, membership, storage, replication, services }
   const parts = { ...common, ...capacity, ...membership, ...storage, ...replication, ...services }
   const features = featuresOf(parts)
-  const tasks = wireTasks(groups)
+  const tasks = new Tasks({ ...parts, tracker: storage.gatedTracker })
   return {
     parts: { ...parts, tasks },
     cluster: clusterOf(services, features, tasks),
-    unsubscribe: followPinset(groups),
-    local: wireLocalPeer(groups, features),
+    unsubscribe: followPinset(parts),
+    local: localPeerOf(parts, features),
     background: [
       common.steadyClock,
       storage.adoption ?? [],
@@ -93,11 +92,8 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   }
 }
 
-function followPinset(inputs: FacadeInputs): () => void {
-  const { traced, pinset } = inputs.common
-  const { capacity } = inputs.capacity
-  const { blockStore, ungatedTracker } = inputs.storage
-  const { blocks, provider } = inputs.services
+function followPinset(parts: Omit<Parts, 'tasks'>): () => void {
+  const { traced, pinset, capacity, blockStore, ungatedTracker, blocks, provider } = parts
   return pinset.onChange((applied) => {
     traced?.forgetFormer(applied)
     capacity.apply(applied)
