@@ -11,7 +11,7 @@
  * const missing = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
  * const blocks = new Map([[hello, Buffer.from('hello\n')]])
  *
- * const config = gatewaySection.parse({ http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0', serve: 'all' })
+ * const config = gatewaySection.parse({ http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0' })
  * const gateway = createGateway({ source: { get: async (cid) => blocks.get(cid) } }, config)
  * await gateway.start()
  *

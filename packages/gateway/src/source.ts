@@ -54,7 +54,9 @@ export type CompleteSource = Omit<GatewaySource, 'open'> & { readonly open: Requ
 
 async function openPublished(source: Source, ...[root, options]: Parameters<CompleteSource['open']>) {
   if (source.openPublished !== undefined) return source.openPublished(root, options)
-  if (options?.site !== undefined) return open(source, root, options)
+  // A source with nothing but `get` cannot publish anything else than what it returns.
+  const isPlain = !('open' in source) && source.resolveSite === undefined
+  if (options?.site !== undefined || isPlain) return open(source, root, options)
   throw new ClusterError('CONTENT_NOT_FOUND', { cid: root, isPublishedOnly: true })
 }
 

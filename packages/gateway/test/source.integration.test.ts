@@ -53,3 +53,16 @@ it('answers 404 for null, which many databases return for a missing key', async 
   const { get } = await startGateway({}, { source: { get: () => null } })
   expect((await get(`/ipfs/${new MemorySource().leaf('a')}`)).status).toBe(404)
 })
+
+it('takes a plain Map for published, but not one that also has sites', async () => {
+  const dags = new MemorySource()
+  const path = `/ipfs/${dags.leaf('a')}`
+  const statusWith = async (more: object) => {
+    const { get } = await startGateway(
+      { serve: 'published' },
+      { source: { get: (cid) => dags.blocks.get(cid), ...more } },
+    )
+    return (await get(path)).status
+  }
+  expect([await statusWith({}), await statusWith({ resolveSite: async () => undefined })]).toEqual([200, 404])
+})
