@@ -7,7 +7,6 @@ import { warn } from '../src/doctor/finding.ts'
 import { changeFindings } from '../src/upgrade/changes.ts'
 import { upgradedPeer } from './upgraded-peer.ts'
 
-
 it.each([
   ['of the first release', ['FAIL', 'WARN']],
   ['1.3.0', ['FAIL', 'WARN']],
