@@ -34,6 +34,13 @@ import { metricsOf, tracingOf } from './observability.ts'
 import { relayOptionsOf } from './relay.ts'
 import { peerSettings, peerstorePath } from './settings.ts'
 
+const starting = () => new ClusterError('STARTING', {})
+const noView = (): never => {
+  throw starting()
+}
+/** The cluster of a peer that does not exist yet. */
+const STARTING = { ...withRefusals({}, starting), viewOf: noView, uploadViewOf: noView }
+
 export interface RunPeerOptions {
   configFolder: string
   config: ServiceConfig
@@ -119,14 +126,11 @@ async function startDaemonPeer(
   const facts = new DaemonFacts({ ipfs, apis, backups, config: () => live?.config ?? config, configFolder, clock })
   const early = lateAccounts(config, logger.child('cluster'))
   // The servers start before the peer, which can wait days for others, and must answer health checks meanwhile.
-  const api: Partial<ClusterApi> = Object.assign(
-    Object.create(withRefusals({}, () => new ClusterError('STARTING', {}))),
-    {
-      accounts: early.accounts,
-      gateway: apis.gateway,
-      ...(live && { reloadConfig: () => live.reload() }),
-    },
-  )
+  const api: Partial<ClusterApi> = Object.assign(Object.create(STARTING), {
+    accounts: early.accounts,
+    gateway: apis.gateway,
+    ...(live && { reloadConfig: () => live.reload() }),
+  })
   const listening = new AbortController()
   const consensus = daemonConsensus(config, {
     self: identity.id,
