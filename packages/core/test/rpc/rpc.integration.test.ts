@@ -1,7 +1,7 @@
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import type { LogStatusHandler, RequestLogStatus } from '@cluster/consensus-raft'
-import type { LogOptions, PeerOverview } from '@cluster/interface'
+import type { LogOptions, PeerAnswers, PeerOverview } from '@cluster/interface'
 import {
   type Block,
   type BlockRef,
@@ -117,7 +117,7 @@ const OVERVIEW: PeerOverview = {
 }
 
 /** A fake peer that records the calls it receives. */
-class RecordingPeer implements LocalPeer {
+class RecordingPeer implements Omit<LocalPeer, keyof PeerAnswers> {
   readonly calls: unknown[][] = []
   failure: Error | undefined
 
@@ -366,7 +366,8 @@ describe('peer RPC', () => {
     // The server is shared by all tests, so it looks up `local` on each call: every test assigns its own
     // `RecordingPeer`.
     const handlers = rpcHandlers(
-      () => local,
+      // It need not answer the calls of operations that no test makes.
+      () => local as LocalPeer,
       (from, theirs) => tell(from, theirs),
     )
     server = new RpcServer({

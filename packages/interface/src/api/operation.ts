@@ -42,7 +42,7 @@ export const nothing = { kind: 'nothing' } as const
 /** What only some routes have. */
 interface RouteDetails {
   readonly query?: readonly Parameter[]
-  /** The kind of the request body. Three JSON bodies have the name of their schema instead. */
+  /** The kind of the request body: by default `json` with a `bodySchema`. Three JSON bodies have the name of their schema instead. */
   readonly body?:
     | 'json'
     | 'multipart'
@@ -139,7 +139,7 @@ export function route<
 ): NoInfer<Declared<Path, Who, A, More>> {
   const [method, path] = line.split(' ')
   // The type of `line` guarantees those of its two parts.
-  return { method, path, access, text, answer, query: [], ...more } as never
+  return { method, path, access, text, answer, query: [], ...(more?.bodySchema && { body: 'json' }), ...more } as never
 }
 
 /** A method of `ClusterApi` with its route. */
@@ -158,7 +158,7 @@ export function operation<
   const isOne = answer.kind === 'one' || answer.kind === 'nothing' || 'isCollected' in answer
   const returns = more?.isSync ? 'value' : isOne ? 'promise' : 'iterable'
   // The route has all the properties of `more`.
-  return { ...route<Path, Who, A>(line, access, text, answer), ...more, returns } as never
+  return { ...route<Path, Who, A, RouteDetails>(line, access, text, answer, more), returns } as never
 }
 
 /** A method of `ClusterApi` that has no route of its own. */

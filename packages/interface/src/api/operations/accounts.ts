@@ -338,7 +338,7 @@ export const ACCOUNT_OPERATIONS = {
     'add',
     'Create a token that allows one `POST /upload` of a limited size, and nothing else.',
     one(newAccessToken),
-    { body: 'json', bodySchema: uploadTokenOptions, ...MANAGEMENT },
+    { bodySchema: uploadTokenOptions, ...MANAGEMENT },
   ),
   revokeToken: route(
     'DELETE /tokens/:id',

@@ -142,7 +142,6 @@ export const CONTENT_OPERATIONS = {
     'List those of the given blocks that an incremental upload has to send.',
     one(missingBlocks),
     {
-      body: 'json',
       bodySchema: (z) => {
         const block = z.strictObject({ cid: z.string().max(CID_CHARACTERS_MAX), size: z.int().min(0) })
         return z.strictObject({ blocks: z.array(block).max(MISSING_BLOCKS_MAX) })
@@ -197,7 +196,6 @@ export const CONTENT_OPERATIONS = {
     { kind: 'file' } as const,
     {
       query: [SKIP_UNREADABLE],
-      body: 'json',
       bodySchema: (z) => z.strictObject({ paths: z.array(z.string().min(1)).max(TAR_PATHS_MAX) }),
     },
   ),

@@ -249,7 +249,6 @@ export const HISTORY_OPERATIONS = {
     stream(restoredPin),
     {
       query: [DRY_RUN],
-      body: 'json',
       bodySchema: editBody,
       signature:
         signature<
