@@ -38,7 +38,7 @@ describe.each(['/allocations', '/pins'])('GET %s', (path) => {
   test.each([
     ['nmae=a', 'did you mean name?'],
     ['backup-2024', 'unknown parameter'],
-    ['status=pinned', 'unknown parameter status: this list takes'],
+    ['status=pinned', 'unknown parameter status: this request takes'],
     ['app=shop', 'meta-KEY'],
     ['q=a', 'unknown parameter q'],
     ['failed', 'unknown parameter failed'],

@@ -30,7 +30,7 @@ test.each([
   ['pin/ls?type=indirect', 'type cannot be "indirect": the cluster does not track indirect pins'],
   ['pin/ls?nmae=a', 'unknown parameter nmae: did you mean name?'],
   ['pin/ls?arg[]=a', 'unknown parameter arg[]: did you mean arg?'],
-  ['pin/ls?cid=a', 'unknown parameter cid: this list takes arg, type, name, names, stream, quiet, cid-base'],
+  ['pin/ls?cid=a', 'unknown parameter cid: this request takes arg, type, name, names, stream, quiet, cid-base'],
   ['pin/ls?name=50%', 'parameter name cannot be parsed: separate parameters with &, and write ; as %3B and % as %25'],
   ['pin/ls?timeout=soon', 'timeout cannot be "soon": must be a duration, such as 30s'],
   ['pin/ls?enc=text', 'encoding cannot be "text": the cluster only supports json'],

@@ -31,9 +31,7 @@ const WITHOUT_PARAMETERS: readonly Route[] = [
 ]
 /** `POST /tar` writes nothing: its parameter only shapes the response. */
 const BOOLEANS = WRITES.filter((route) => route !== ROUTES.tar).flatMap((route) =>
-  route.query
-    .filter(({ type, name }) => type === 'boolean' && name !== 'keep-existing')
-    .map((parameter) => ({ ...route, parameter, ...parameter })),
+  route.query.filter(({ type }) => type === 'boolean').map((parameter) => ({ ...route, parameter, ...parameter })),
 )
 
 /** Starts a server whose fake cluster records every call with its boolean options. */
@@ -68,9 +66,9 @@ async function serve({ method, path, body: kind }: Route) {
   }
 }
 
-test.each([ROUTES.add, ROUTES.addBlocks])('$path accepts the keep-existing of ctl 1.3.0', async (route) => {
+test.each([ROUTES.add, ROUTES.addBlocks])('$path refuses a keep that it would ignore', async (route) => {
   const ask = await serve(route)
-  expect(await ask('keep-existing=true')).toBe(await ask(''))
+  for (const query of ['keep-existing=true', 'keep-daily=7']) expect(await ask(query)).toMatch(/^400 .*mean keep/)
 })
 
 describe.each(BOOLEANS)('$name of $method $path', ({ parameter, name, ...route }) => {

@@ -185,7 +185,6 @@ export const ADD_OPTIONS: readonly Parameter[] = [
   boolean('progress', 'also report the number of bytes read so far'),
   boolean('stream-channels', 'stream the response line by line while adding; the default is true'),
   boolean('no-pin', 'store the blocks without pinning them'),
-  boolean('keep-existing', 'has no effect, since an upload takes nothing from an existing pin; ctl 1.3.0 sends it'),
   boolean(
     'verify',
     'make the receiving peers read and repair their copies of the blocks, even those verified in the last 7 days; not with `local`',

@@ -105,7 +105,7 @@ export class ListParameters {
     const name = nameOf(written.replace(ARRAY_INDEX, ''), 'false', this.#names)
     if (name !== undefined) return name
     const known = [...this.#types.keys(), ...(this.#hasMetadata ? ['meta-KEY', 'meta[KEY]'] : [])]
-    throw badRequest(`unknown parameter ${written}: this list takes ${known.join(', ') || 'no parameters'}`)
+    throw badRequest(`unknown parameter ${written}: this request takes ${known.join(', ') || 'no parameters'}`)
   }
 
   #valueOf(name: string, text: string): string {

@@ -50,6 +50,7 @@ const STEMS: readonly (readonly [prefix: RegExp, suggestion: string, requires: s
   [/^repl(ic|$)/, 'replication', 'expirein'],
   [/^alloc/, 'user-allocations', 'expirein'],
   [/^ful/, 'full', 'full'],
+  [/^keep/, 'keep, or is this client older than the peer', 'keep'],
 ]
 
 /**
