@@ -24,10 +24,13 @@ it('without accounts, a new peer serves anonymous clients before it has a leader
   expect(await within(30_000, [peer], () => forwarded(peer))).toBe(200)
   const intercepted = await fetch(`http://127.0.0.1:${peer.setup.ports.proxy}/api/v0/pin/ls`, { method: 'POST' })
   expect([intercepted.status, await intercepted.text()]).toEqual([503, expect.stringContaining('still starting')])
+  const authorization = `Basic ${btoa(`${ADMIN.user}:${ADMIN.password}`)}`
+  const named = await fetch(`${peer.restUrl}/names/docs?cid=bafkqaaa`, { method: 'POST', headers: { authorization } })
+  expect([named.status, await named.text()]).toEqual([503, expect.stringContaining('still starting')])
   await peer.stop()
   peer.start({ env: { CLUSTER_REQUIRECREDENTIALS: 'true' } })
   expect(await within(30_000, [peer], () => forwarded(peer))).toBe(401)
-  expect(await forwarded(peer, { authorization: `Basic ${btoa(`${ADMIN.user}:${ADMIN.password}`)}` })).toBe(200)
+  expect(await forwarded(peer, { authorization })).toBe(200)
 })
 
 it('a member that is rolled back to before the first account does not carry out an anonymous write', async () => {
