@@ -233,6 +233,7 @@ it.each([
 it.each([
   ['colours', `\x1b[32m${A}\x1b[0m\n${B}\n`, 'the colours or the progress bar'],
   ['a progress bar', ` 5 B / 5 B [====] 100.00%\x1b[2K\radded ${A} a\n`, 'the colours or the progress bar'],
+  ['a progress bar without escapes', `\r 12 B / ? ${A}\n`, 'the colours or the progress bar'],
   ['a comment before JSON', `// café\n${json({ cid: A })}\n`, 'text before the JSON: remove "// café"'],
   ['a title before indented JSON', `[pins]\r\n{\r\n "cid": "${A}"\r\n}\r\n`, 'text before the JSON'],
 ])('refuses %s', async (_, text, why) => {

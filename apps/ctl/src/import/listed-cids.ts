@@ -90,6 +90,10 @@ export function listedCids(
   return listPins(input, { hasStatus, hasMode: all(hasKuboMode) }, layout)
 }
 
+const FROM_TERMINAL = 'the input has the colours or the progress bar of a terminal: save it again without them or 2>&1'
+/** The start of Kubo's progress bar, such as `12 B / 1.5 MiB`. */
+const PROGRESS_BAR = /^[\d.]+ \w*B \/ /
+
 /** NUL bytes and escape sequences would hide CIDs, or become part of names. */
 async function* textOnly(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
@@ -97,17 +101,22 @@ async function* textOnly(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint
       throw new Error(
         'the input has NUL bytes. It is compressed or not UTF-8, or UTF-16 was appended to it, as by >> in PowerShell: save all of it as UTF-8',
       )
-    if (chunk.includes(0x1b))
-      throw new Error('the input has the colours or the progress bar of a terminal: save it again without them or 2>&1')
+    if (chunk.includes(0x1b)) throw new Error(FROM_TERMINAL)
     yield chunk
   }
+}
+
+function listLine(raw: string): string {
+  const line = unquoted(plain(raw).trim()).trim()
+  if (PROGRESS_BAR.test(line)) throw new Error(FROM_TERMINAL)
+  return line
 }
 
 async function* listPins(input: Readable, style: LineStyle, layout: Layout): AsyncGenerator<Read<Pin>> {
   let titles: readonly string[] | undefined
   let [number, hasStarted] = [0, false]
   for await (const raw of createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })) {
-    const [line, at] = [unquoted(plain(raw).trim()).trim(), `line ${++number}`]
+    const [line, at] = [listLine(raw), `line ${++number}`]
     if (line === '' || RULE.test(line)) continue
     if (line.startsWith('#')) {
       yield* commentPins(at, line, layout, /^#+\s/.test(line))
