@@ -91,10 +91,10 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
       ...(trustsBootstrap ? peersAt(bootstrap) : []),
     ])
     this.#topic = topicOf(this.#settings.clusterName)
-    this.#transport = transport({ ...context, topic: this.#topic, isTrusted: this.#isTrusted })
+    this.#transport = transport({ ...context, topic: this.#topic, isTrusted: this.isTrusted })
   }
 
-  readonly #isTrusted = (peer: PeerId): boolean => this.#trusted.has('*') || this.#trusted.has(peer)
+  readonly isTrusted = (peer: PeerId): boolean => this.#trusted.has('*') || this.#trusted.has(peer)
 
   start(): Promise<void> {
     return this.#transport.start()
@@ -204,7 +204,7 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
         return cached.peers
       },
       voters: () => NOBODY,
-      isTrusted: this.#isTrusted,
+      isTrusted: this.isTrusted,
       add: async () => {},
       remove: () => Promise.reject(new ClusterError('NO_MEMBERSHIP', {})),
       removalRefusal: () => new ClusterError('NO_MEMBERSHIP', {}),
@@ -214,7 +214,7 @@ export class CrdtProvider implements ConsensusProvider<CrdtSession> {
   #run(state: CrdtState, sync: SyncState, peers: PeerSet, { onFatal, isRetired }: RunHooks): Running {
     const context = this.#context
     const transport = this.#transport
-    const isTrusted = this.#isTrusted
+    const isTrusted = this.isTrusted
     const { bootstrap = [], peerAddresses, hasFormerData = false } = this.#options
     const others = (ids: readonly string[]) => [...new Set(ids)].filter((id) => id !== '*' && id !== context.self)
     const configured = others([...this.#trusted, ...peersAt(bootstrap), ...peersAt(peerAddresses)])

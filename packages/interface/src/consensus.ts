@@ -18,6 +18,8 @@ export interface ConsensusProvider<Session extends ConsensusSession = ConsensusS
   start(): Promise<void>
   /** Answers the provider of another peer, at any time after `start`. Throws STARTING if there is no answer yet. */
   handshake?(from: PeerId, message: string): string
+  /** For a provider that knows this before it has a session. */
+  isTrusted?(peer: PeerId): boolean
   /** Whether its sessions have an `accountLog`. */
   readonly supportsAccounts?: boolean
   /** Decides how this peer enters its cluster. This may wait for other peers, and may replace `folder` by an empty one. */

@@ -1,8 +1,8 @@
-/** A peer has nothing to do with one that runs a release before the last (docs/internals/architecture.md#mixed-releases). */
+/** A peer that runs a release before the last counts as down (docs/internals/architecture.md#mixed-releases). */
 
-import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type AbortOptions, ClusterError, type DataFolder, type PeerId } from '@cluster/interface'
+import { type AbortOptions, ClusterError, type DataFolder, isObject, type PeerId } from '@cluster/interface'
 import { lacksMethod } from '@cluster/rpc'
 import { withMethods } from '@cluster/runtime'
 import { type MemberReleases, RELEASES_FILE } from '../common/rpc/member-releases.ts'
@@ -73,8 +73,15 @@ export const withoutOldSenders = (pubsub: PubSub, releases: Releases): PubSub =>
     }),
 })
 
+/** Old releases write no records, and those of 1.3.0 name them. This release drops those names. */
+const mayHaveOldMembers = (folder: DataFolder): Promise<boolean> =>
+  readFile(join(folder.path, RELEASES_FILE), 'utf8').then(
+    (records) => /"(0|1\.[0-2])\./.test(records),
+    (err: unknown) => isObject(err) && err.code === 'ENOENT',
+  )
+
 /**
- * Fails the first start on the data of an old release while an old member runs, before that data is converted. Later
+ * Fails the first start after an upgrade while an old member runs, before any data is converted. Later
  * starts do not ask, so that an old peer that returns cannot stop an upgraded cluster. Throws OLD_RELEASE.
  */
 export async function refuseOldCluster(
@@ -83,7 +90,7 @@ export async function refuseOldCluster(
   releases: Releases,
   options: AbortOptions,
 ): Promise<void> {
-  if (folder === undefined || existsSync(join(folder.path, RELEASES_FILE)) || !(await folder.hasContent?.())) return
+  if (folder === undefined || !(await mayHaveOldMembers(folder)) || !(await folder.hasContent?.())) return
   // A member that does not answer is off, and is upgraded before it takes part again.
   const answers = await Promise.allSettled(members.map((peer) => releases.ask(peer, options)))
   options.signal?.throwIfAborted()

@@ -200,7 +200,9 @@ async function open<Session extends ConsensusSession>(
     }
   }
   await start(server, provider, network)
-  await refuseOldCluster(folder, network.knownPeers, releases, { signal })
+  // An operator cannot upgrade the followers of others.
+  const members = network.knownPeers.filter((peer) => provider.isTrusted?.(peer) ?? true)
+  await refuseOldCluster(folder, members, releases, { signal })
   if (folder) await migrate(folder, context)
   await start(options.ipfs, ...(listeners ? [listeners] : []))
   await provider.prepare({ signal })

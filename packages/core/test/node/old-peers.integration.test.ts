@@ -73,6 +73,14 @@ it('an old peer can neither lead an upgraded one nor elect it', async () => {
   expect([first, last].map(({ running }) => running.session.status().leader)).toEqual([undefined, undefined])
 })
 
+it('the first start after 1.3.0 fails too, if a member that it has recorded as old still is', async () => {
+  const [upgraded, old] = await stoppedOldCluster()
+  writeFileSync(join(old.folder, RECORDS), '{"peers":{}}')
+  await old.startAsOld({ waitUntilReady: false })
+  writeFileSync(join(upgraded.folder, RECORDS), JSON.stringify({ peers: { [old.id]: '1.2.0' } }))
+  await expect(upgraded.start({ waitUntilReady: false })).rejects.toMatchObject({ code: 'OLD_RELEASE' })
+})
+
 it('a record of 1.3.0 that names an old release blocks nothing', async () => {
   const [first, second, off] = await stoppedOldCluster()
   const peers = { [second.id]: '1.2.0', [off.id]: '1.0.0-format3' }
