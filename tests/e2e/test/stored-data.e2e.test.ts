@@ -133,3 +133,15 @@ it.each(ARCHIVES)('the data directory %s opens whole, and stays so after finaliz
   await ctl(peer, 'verify', '--full')
   expect(peer.log).not.toMatch(/\tERROR\t|corrupt/)
 })
+
+it('a start that fails before it has met its members leaves the data to its former release', async () => {
+  await using cluster = await TestCluster.create()
+  const { peer, read } = await unpack(cluster, '1.2.0-raft.tar.gz')
+  const marker = read('raft.format')
+  const taken = createServer().listen(Number(/tcp\/(\d+)/.exec(peer.tcpAddress)?.[1]), '127.0.0.1')
+  onTestFinished(() => void taken.close())
+  await once(taken, 'listening')
+  peer.start()
+  expect(await peer.exited(), peer.tail()).not.toBe(0)
+  expect([peer.tail(), read('raft.format')]).toEqual([expect.stringContaining('in use'), marker])
+})

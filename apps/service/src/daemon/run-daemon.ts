@@ -16,6 +16,7 @@ import { lockPeer } from '../lock-peer.ts'
 import type { RunningPeer, RunPeerOptions } from '../peer/run-peer.ts'
 import { LiveConfig } from '../reload/live-config.ts'
 import { refuseEmptyVariables } from '../upgrade/empty-variables.ts'
+import { rejectNewerData } from '../upgrade/format-marker.ts'
 import { checkFormerData } from '../upgrade/former-data.ts'
 import { prepareData } from '../upgrade/prepare-data.ts'
 import { loadLockedPeer } from './load-peer.ts'
@@ -70,7 +71,10 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
     }
     const start = { bootstrap, trustsBootstrap: !options.noTrust }
     const former = await during('preparing data', () => checkFormerData(session, { ...loaded, identity }, start))
-    await during('preparing data', () => prepareData(config))
+    await during('preparing data', async () => {
+      // Existing data is marked only once the peer has accepted its members, so that its former release can still run.
+      if ((await rejectNewerData(modeOf(config).folder)) === undefined) await prepareData(config)
+    })
     const live = new LiveConfig(settings, async () => {
       const fresh = withFlags(await (session.loadConfig ?? loadConfig)(session), options)
       await validateConfig(fresh, session.env, systemClock.now())

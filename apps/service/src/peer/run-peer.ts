@@ -6,7 +6,7 @@ import type { ClusterApi } from '@cluster/interface'
 import { type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
 import { withRefusals } from '@cluster/interface/api'
 import { CLUSTER_RPC_PROTOCOL } from '@cluster/rpc'
-import { Stops, systemRandom } from '@cluster/runtime'
+import { Semaphore, Stops, systemRandom } from '@cluster/runtime'
 import { startWebhooks, type Webhooks } from '@cluster/webhooks'
 import pjson from '../../package.json' with { type: 'json' }
 import { restoreAdvice } from '../backup/advice.ts'
@@ -25,6 +25,7 @@ import type { LiveConfig } from '../reload/live-config.ts'
 import { hasNewData, raiseFormat } from '../upgrade/format-marker.ts'
 import { emptyPinsetWarning, type FormerData } from '../upgrade/former-data.ts'
 import { goStoppedAt } from '../upgrade/go-stop.ts'
+import { prepareData } from '../upgrade/prepare-data.ts'
 import { Apis } from './apis.ts'
 import { type DaemonConsensus, daemonConsensus } from './consensus.ts'
 import { createIpfs, type Ipfs, reportIpfs } from './ipfs.ts'
@@ -132,6 +133,8 @@ async function startDaemonPeer(
     ...(live && { reloadConfig: () => live.reload() }),
   })
   const listening = new AbortController()
+  // A leader may raise the format while the start marks the data.
+  const marking = new Semaphore(1)
   const consensus = daemonConsensus(config, {
     self: identity.id,
     host: network.host,
@@ -163,13 +166,14 @@ async function startDaemonPeer(
     requiresCredentials: early.accounts.requiresCredentials,
     onCredentialsRequired: early.requireCredentials,
     hasNewData: await hasNewData(modeOf(config).folder),
-    onAccountsUpgrade: (format) => raiseFormat(modeOf(config).folder, format),
+    onAccountsUpgrade: (format) => marking.run(() => raiseFormat(modeOf(config).folder, format)),
     onRemoved: ipfs.whenUnneeded,
     tracing,
     signal: starting.signal,
     waitUntilReady: false,
     listeners: {
       async start() {
+        await marking.run(() => prepareData(config))
         await apis.start(api, consensus.sharesHost ? network.addresses() : [])
         if (live !== undefined) onReload(live, listening.signal, (next) => apis.configure(next))
       },

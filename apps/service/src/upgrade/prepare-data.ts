@@ -3,7 +3,7 @@ import { modeOf } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { currentFormat, LATEST_FORMAT, markData, rejectNewerData } from './format-marker.ts'
 
-/** Records that this version uses the data. Call this before the peer starts. Throws NEWER_DATA if it cannot read it. */
+/** Records that this version uses the data. Call this before the peer opens it. Throws NEWER_DATA if it cannot read it. */
 export async function prepareData(config: ServiceConfig): Promise<void> {
   const { name, folder } = modeOf(config)
   const marker = await rejectNewerData(folder)
