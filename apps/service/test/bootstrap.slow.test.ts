@@ -30,7 +30,7 @@ describe('a cluster with a fixed peerset', () => {
     await expect(alone.start()).rejects.toMatchObject({ code: 'NO_LEADER' })
     for (const { id } of others) expect(alone.logged).toContain(`Missing ${id}`)
     expect(alone.logged).toContain('connection refused: nothing is listening at that address')
-    expect(filesOf(alone)).toEqual(['peerstore', 'raft.start'])
+    expect(filesOf(alone)).toEqual(['peerstore', 'raft.format', 'raft.start'])
     for (const peer of [alone, ...others]) peer.settings['consensus.raft.wait_for_leader_timeout'] = '15s'
     // Clear `init_peerset`, as if it had come from an environment variable that was only set for the first start.
     alone.settings['consensus.raft.init_peerset'] = []
