@@ -494,18 +494,24 @@ importers:
       '@cluster/interface':
         specifier: workspace:^
         version: link:../interface
-      '@cluster/msgpack':
+      '@cluster/peer-kit':
         specifier: workspace:^
-        version: link:../msgpack
+        version: link:../peer-kit
       '@cluster/peerstore':
         specifier: workspace:^
         version: link:../peerstore
       '@cluster/pinset':
         specifier: workspace:^
         version: link:../pinset
+      '@cluster/publishing':
+        specifier: workspace:^
+        version: link:../publishing
       '@cluster/raft':
         specifier: workspace:^
         version: link:../raft
+      '@cluster/replica':
+        specifier: workspace:^
+        version: link:../replica
       '@cluster/rpc':
         specifier: workspace:^
         version: link:../rpc
@@ -518,15 +524,9 @@ importers:
       '@ipld/dag-pb':
         specifier: ^4.2.0
         version: 4.2.0
-      '@js-sdsl/ordered-map':
-        specifier: ^4.4.2
-        version: 4.4.2
       '@libp2p/interface':
         specifier: ^3.3.0
         version: 3.3.0
-      '@noble/hashes':
-        specifier: ^2.4.0
-        version: 2.4.0
       abstract-level:
         specifier: ^3.1.1
         version: 3.1.1
@@ -561,6 +561,9 @@ importers:
       '@cluster/ipfs-connector':
         specifier: workspace:*
         version: link:../ipfs-connector
+      '@cluster/msgpack':
+        specifier: workspace:*
+        version: link:../msgpack
       '@cluster/testkit':
         specifier: workspace:*
         version: link:../testkit
@@ -573,6 +576,9 @@ importers:
       '@libp2p/tcp':
         specifier: 11.0.28
         version: 11.0.28
+      '@noble/hashes':
+        specifier: 2.4.0
+        version: 2.4.0
       libp2p:
         specifier: 3.3.11
         version: 3.3.11
@@ -1030,6 +1036,42 @@ importers:
         specifier: 3.3.11
         version: 3.3.11
 
+  packages/peer-kit:
+    dependencies:
+      '@cluster/accounts':
+        specifier: workspace:^
+        version: link:../accounts
+      '@cluster/connector-kit':
+        specifier: workspace:^
+        version: link:../connector-kit
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@cluster/msgpack':
+        specifier: workspace:^
+        version: link:../msgpack
+      '@cluster/pinset':
+        specifier: workspace:^
+        version: link:../pinset
+      '@cluster/rpc':
+        specifier: workspace:^
+        version: link:../rpc
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@ipld/dag-cbor':
+        specifier: ^10.0.2
+        version: 10.0.2
+      '@noble/hashes':
+        specifier: ^2.4.0
+        version: 2.4.0
+      multiformats:
+        specifier: ^14.0.5
+        version: 14.0.5
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+
   packages/peerstore:
     dependencies:
       '@cluster/interface':
@@ -1089,6 +1131,33 @@ importers:
         specifier: 14.0.5
         version: 14.0.5
 
+  packages/publishing:
+    dependencies:
+      '@cluster/accounts':
+        specifier: workspace:^
+        version: link:../accounts
+      '@cluster/exporter':
+        specifier: workspace:^
+        version: link:../exporter
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@cluster/peer-kit':
+        specifier: workspace:^
+        version: link:../peer-kit
+      '@cluster/replica':
+        specifier: workspace:^
+        version: link:../replica
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@ipld/dag-pb':
+        specifier: ^4.2.0
+        version: 4.2.0
+      ipfs-unixfs:
+        specifier: ^13.1.1
+        version: 13.1.1
+
   packages/raft:
     dependencies:
       '@cluster/interface':
@@ -1131,6 +1200,58 @@ importers:
       libp2p:
         specifier: 3.3.11
         version: 3.3.11
+
+  packages/replica:
+    dependencies:
+      '@cluster/accounts':
+        specifier: workspace:^
+        version: link:../accounts
+      '@cluster/connector-kit':
+        specifier: workspace:^
+        version: link:../connector-kit
+      '@cluster/importer':
+        specifier: workspace:^
+        version: link:../importer
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@cluster/peer-kit':
+        specifier: workspace:^
+        version: link:../peer-kit
+      '@cluster/pinset':
+        specifier: workspace:^
+        version: link:../pinset
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@ipld/dag-cbor':
+        specifier: ^10.0.2
+        version: 10.0.2
+      '@ipld/dag-pb':
+        specifier: ^4.2.0
+        version: 4.2.0
+      '@js-sdsl/ordered-map':
+        specifier: ^4.4.2
+        version: 4.4.2
+      classic-level:
+        specifier: ^3.0.0
+        version: 3.0.0
+      ipfs-unixfs:
+        specifier: ^13.1.1
+        version: 13.1.1
+      memory-level:
+        specifier: ^3.1.0
+        version: 3.1.0
+      multiformats:
+        specifier: ^14.0.5
+        version: 14.0.5
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
+    devDependencies:
+      '@cluster/testkit':
+        specifier: workspace:*
+        version: link:../testkit
 
   packages/rest-api:
     dependencies:

@@ -124,8 +124,8 @@ function cyclesIn(graph: ReadonlyMap<string, readonly string[]>): string[] {
 describe('the directories of core', () => {
   const SRC = 'packages/core/src/'
   const groupOf = (file: string): string => file.slice(SRC.length).split('/')[0] ?? ''
-  /** Such as `storage/blocks`, or the group for a file that lies directly in it. */
-  const directoryOf = (file: string): string => posix.dirname(file.slice(SRC.length)).split('/').slice(0, 2).join('/')
+  /** The group, or one of the two directories of `membership`. */
+  const directoryOf = (file: string): string => /membership\/\w+/.exec(file)?.[0] ?? groupOf(file)
   const files = sources.filter((file) => file.startsWith(SRC) && !/\.ts$|^testing$/.test(groupOf(file)))
   const crossings = files
     .filter((file) => groupOf(file) !== 'node')

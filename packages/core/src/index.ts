@@ -37,6 +37,10 @@ export {
   withoutAccounts,
 } from '@cluster/consensus-raft'
 export { divergedError } from '@cluster/interface'
+export type { ClusterSettings } from '@cluster/peer-kit'
+export { checkClusterKeys, clusterKeys, clusterSettingsOf, withLinkOf } from '@cluster/peer-kit'
+export type { RemotePeers } from '@cluster/peer-kit/rpc'
+export { createRemotePeers, type PeerMethods, peerMethods } from '@cluster/peer-kit/rpc'
 export {
   accountLineOf,
   ChangeFeed,
@@ -52,15 +56,18 @@ export {
   PinTextReader,
   pinsOfBackup,
 } from '@cluster/pinset'
+export type { HistoryStores, SizeStore, StoredSize } from '@cluster/replica'
+export {
+  Ballast,
+  checkRepository,
+  type DiskSpace,
+  diskSpaceOf,
+  LevelLedger,
+  releaseBallastToOpen,
+  trackerConfigOf,
+  trackerSection,
+} from '@cluster/replica'
 export { withMethods } from '@cluster/runtime'
-export { Ballast, type DiskSpace, diskSpaceOf, releaseBallastToOpen } from './capacity/ballast.ts'
-export type { SizeStore, StoredSize } from './capacity/size-store.ts'
-export { withLinkOf } from './common/merged-options.ts'
-export { type PeerMethods, peerMethods } from './common/rpc/methods.ts'
-export type { RemotePeers } from './common/rpc/remote-peers.ts'
-export { createRemotePeers } from './common/rpc/rpc-remote-peers.ts'
-export type { ClusterSettings } from './common/settings/cluster.ts'
-export { checkClusterKeys, clusterKeys, clusterSettingsOf } from './common/settings/section.ts'
 export {
   type DiskConfig,
   diskConfig,
@@ -87,8 +94,4 @@ export type { ConsensusContext, ConsensusFactory, PeerOptions } from './node/pee
 export { rpcHandlers } from './node/raft-rpc.ts'
 export type { Peer, PeerContext } from './node/start-peer.ts'
 export { storedLines } from './node/stored-lines.ts'
-export { allocatorSection } from './replication/placement/allocator/section.ts'
-export { checkRepository } from './storage/adoption/repository.ts'
-export type { HistoryStores } from './storage/history/stores.ts'
-export { LevelLedger } from './storage/tracker/level-ledger.ts'
-export { trackerConfigOf, trackerSection } from './storage/tracker/section.ts'
+export { allocatorSection } from './placement/allocator/section.ts'

@@ -21,7 +21,7 @@ export const MONTH_MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 1,
     edits: [
       {
-        file: 'replication/retention/auto-gc.ts',
+        file: 'holds/auto-gc.ts',
         right: 'return notBefore <= now && dueAt <= overdue',
         wrong: 'return false',
       },

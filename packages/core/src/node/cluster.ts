@@ -1,6 +1,6 @@
 import type { ClusterApi, GatewaySource, PeerStatus } from '@cluster/interface'
 import { HANDLER_NAMES } from '@cluster/interface/api'
-import type { Uploads } from '../services/content/index.ts'
+import type { Uploads } from '../content/index.ts'
 import { register } from './register.ts'
 import type { Tasks } from './tasks.ts'
 import type { Features } from './wiring/features.ts'

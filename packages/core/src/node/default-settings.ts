@@ -1,10 +1,9 @@
 import { consensusSettingsOf, raftInit, raftSection } from '@cluster/consensus-raft'
-import { defaultClusterSettings } from '../common/settings/cluster.ts'
-import { defaultHistorySettings } from '../common/settings/history.ts'
+import { defaultClusterSettings, defaultHistorySettings } from '@cluster/peer-kit'
+import { defaultTrackerConfig } from '@cluster/replica'
 import { diskConfig, informersInit, pinQueueConfig, tagsConfig } from '../membership/monitor/informer/config.ts'
 import { DEFAULT_CHECK_INTERVAL_MS } from '../membership/monitor/section.ts'
-import { DEFAULT_ALLOCATE_BY } from '../replication/placement/allocator/section.ts'
-import { defaultTrackerConfig } from '../storage/tracker/config.ts'
+import { DEFAULT_ALLOCATE_BY } from '../placement/allocator/section.ts'
 import type { PeerSettings } from './peer-adapters.ts'
 
 /** The settings of a peer without a configuration file, which equal those that `ipfs-cluster-service init` writes. */

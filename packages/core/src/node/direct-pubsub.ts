@@ -1,6 +1,6 @@
 import type { Clock, Logger, PeerId } from '@cluster/interface'
+import type { PeerClient } from '@cluster/peer-kit/rpc'
 import { callAll } from '@cluster/runtime'
-import type { PeerClient } from '../common/rpc/rpc-remote-peers.ts'
 import type { PubSub } from '../membership/monitor/pubsub.ts'
 
 /** The subscriber of each topic. The RPC server, which exists first, delivers to them. */

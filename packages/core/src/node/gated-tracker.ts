@@ -1,4 +1,4 @@
-import type { ControlledTracker } from '../storage/tracker/controlled-tracker.ts'
+import type { ControlledTracker } from '@cluster/replica'
 import type { ReadGate } from './read-gate.ts'
 
 /**

@@ -9,6 +9,7 @@ import {
   type Random,
   type Startable,
 } from '@cluster/interface'
+import { createRemotePeers, peerMethods } from '@cluster/peer-kit/rpc'
 import {
   AddressBook,
   type ConnectionsDeps,
@@ -22,8 +23,6 @@ import { Libp2pTransport } from '@cluster/raft'
 import { CLUSTER_RPC_PROTOCOL, RpcClient, RpcServer, streamOpener } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
 import type { Libp2p } from '@libp2p/interface'
-import { peerMethods } from '../common/rpc/methods.ts'
-import { createRemotePeers } from '../common/rpc/rpc-remote-peers.ts'
 import type { ClusterNetwork } from './network.ts'
 
 const ID_TIMEOUT_MS = 5_000

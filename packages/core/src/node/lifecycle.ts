@@ -7,8 +7,8 @@ import {
   type Logger,
   type PeerId,
 } from '@cluster/interface'
+import type { ConsensusPolicy } from '@cluster/peer-kit'
 import { Deadline, type Stops } from '@cluster/runtime'
-import type { ConsensusPolicy } from '../common/consensus-policy.ts'
 import type { AssembledPeer } from './assemble.ts'
 
 /**

@@ -1,8 +1,8 @@
 import { type Clock, ClusterError, type PeerId, type PeerNetwork, type Startable } from '@cluster/interface'
+import type { PeerClient } from '@cluster/peer-kit/rpc'
+import { type PeerMethods, peerMethods } from '@cluster/peer-kit/rpc'
 import { MemoryNetwork, type RaftTransport } from '@cluster/raft'
 import { CLUSTER_RPC_PROTOCOL, type Handlers, type IncomingCall, RpcClient } from '@cluster/rpc'
-import { type PeerMethods, peerMethods } from '../common/rpc/methods.ts'
-import type { PeerClient } from '../common/rpc/rpc-remote-peers.ts'
 
 /** The peer ID shared by all standalone peers. They have no network, so they cannot conflict. */
 const STANDALONE_ID = '12D3KooWFjHyoJwExwWbdcrenpFxmqxurWAvWdKMQ5nwFTnzmg2m'

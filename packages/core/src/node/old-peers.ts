@@ -3,9 +3,9 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type AbortOptions, ClusterError, type DataFolder, isObject, type PeerId } from '@cluster/interface'
+import { type MemberReleases, RELEASES_FILE } from '@cluster/peer-kit/rpc'
 import { lacksMethod } from '@cluster/rpc'
 import { withMethods } from '@cluster/runtime'
-import { type MemberReleases, RELEASES_FILE } from '../common/rpc/member-releases.ts'
 import type { PubSub } from '../membership/monitor/pubsub.ts'
 import type { ClusterNetwork } from './network.ts'
 

@@ -10,15 +10,22 @@ import type {
   Tracing,
 } from '@cluster/interface'
 import type { PeerHealthFacts } from '@cluster/interface/health'
-import type { PendingCollection } from '../capacity/pending-collection.ts'
-import type { SizeStore } from '../capacity/size-store.ts'
-import type { StateDisk } from '../capacity/state-disk.ts'
-import type { ConsensusPolicy } from '../common/consensus-policy.ts'
-import type { IpfsPort, IpfsRemoval } from '../common/ipfs/index.ts'
-import type { RecordStore } from '../common/rpc/member-records.ts'
-import type { Release } from '../common/rpc/release.ts'
-import type { RemotePeers } from '../common/rpc/remote-peers.ts'
-import type { ClusterSettings } from '../common/settings/cluster.ts'
+import type { ClusterSettings, ConsensusPolicy } from '@cluster/peer-kit'
+import type { IpfsPort, IpfsRemoval } from '@cluster/peer-kit/ipfs'
+import type { RecordStore, Release, RemotePeers } from '@cluster/peer-kit/rpc'
+import type {
+  AdoptionStore,
+  HistoryStores,
+  PendingCollection,
+  PinLedger,
+  ScrubStore,
+  SizeStore,
+  StateDisk,
+  TrackerConfig,
+  VerifiedStore,
+} from '@cluster/replica'
+import type { TrustedTimeStore } from '../claims/expiry/steady-clock.ts'
+import type { ConfirmationStore } from '../holdings/last-confirmed.ts'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from '../membership/monitor/informer/config.ts'
 import type { DiskInformerDeps } from '../membership/monitor/informer/disk.ts'
 import type { MetricCodec } from '../membership/monitor/monitor.ts'
@@ -28,13 +35,6 @@ import type { NodeStores } from '../membership/peers/backup-guard.ts'
 import type { HostInfo } from '../membership/peers/deps.ts'
 import type { PeerNameStore } from '../membership/peers/peer-names.ts'
 import type { PeerConnections } from '../membership/peers/trusted-nodes.ts'
-import type { ConfirmationStore } from '../replication/replicas/last-confirmed.ts'
-import type { TrustedTimeStore } from '../services/pins/expiry/steady-clock.ts'
-import type { AdoptionStore } from '../storage/adoption/store.ts'
-import type { ScrubStore, VerifiedStore } from '../storage/blocks/index.ts'
-import type { HistoryStores } from '../storage/history/stores.ts'
-import type { TrackerConfig } from '../storage/tracker/config.ts'
-import type { PinLedger } from '../storage/tracker/ledger-store.ts'
 
 type RaftAdapters = Pick<
   RaftSessionDeps,

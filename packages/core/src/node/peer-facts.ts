@@ -1,7 +1,6 @@
 import { type Clock, errorText, type IpfsConnector } from '@cluster/interface'
+import { type DiskSpace, diskSpaceOf, type MeasureSpaceDeps, measureSpace } from '@cluster/replica'
 import { within } from '@cluster/runtime'
-import { type DiskSpace, diskSpaceOf } from '../capacity/ballast.ts'
-import { type MeasureSpaceDeps, measureSpace } from '../capacity/space.ts'
 
 export interface IpfsFacts {
   /** Why IPFS is unreachable; undefined if it is reachable. */

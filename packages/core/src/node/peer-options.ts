@@ -11,9 +11,9 @@ import type {
   Random,
   Startable,
 } from '@cluster/interface'
+import type { ClusterSettings } from '@cluster/peer-kit'
+import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import type { Libp2p } from '@libp2p/interface'
-import type { RemotePeers } from '../common/rpc/remote-peers.ts'
-import type { ClusterSettings } from '../common/settings/cluster.ts'
 import type { ClusterNetwork } from './network.ts'
 import type { PeerAdapters, PeerSettings } from './peer-adapters.ts'
 

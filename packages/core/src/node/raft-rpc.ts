@@ -1,8 +1,7 @@
 import { decodeLogStatus, encodeLogStatus, type LogStatusHandler, type RequestLogStatus } from '@cluster/consensus-raft'
+import type { LocalPeer, PeerMethods } from '@cluster/peer-kit/rpc'
+import { peerHandlers } from '@cluster/peer-kit/rpc'
 import type { Handlers, RpcClient } from '@cluster/rpc'
-import type { PeerMethods } from '../common/rpc/methods.ts'
-import type { LocalPeer } from '../common/rpc/remote-peers.ts'
-import { peerHandlers } from '../common/rpc/rpc-handlers.ts'
 
 /** Creates the RPC handlers of a peer. `local` may throw while the peer is starting. */
 export const rpcHandlers = (

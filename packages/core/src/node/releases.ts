@@ -1,7 +1,7 @@
 import { Tables } from '@cluster/accounts'
 import { ClusterError, type ConsensusSession, type Logger, type PeerId } from '@cluster/interface'
-import type { MemberReleases } from '../common/rpc/member-releases.ts'
-import { accountsVersionOf } from '../common/rpc/release.ts'
+import type { MemberReleases } from '@cluster/peer-kit/rpc'
+import { accountsVersionOf } from '@cluster/peer-kit/rpc'
 
 /**
  * Keeps the log from an old member, and from one that would skip some of its commands, as after a downgrade while it was down. Without

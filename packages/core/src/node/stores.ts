@@ -1,21 +1,21 @@
 import { join } from 'node:path'
 import type { Clock, DataFolder, Logger } from '@cluster/interface'
-import { LevelSizeStore } from '../capacity/level-size-store.ts'
-import { pendingCollectionFile } from '../capacity/pending-collection.ts'
-import { NODE_KINDS } from '../common/rpc/member-nodes.ts'
-import { RELEASES_FILE } from '../common/rpc/member-releases.ts'
-import { recordsFile } from '../common/rpc/records-file.ts'
-import { RELEASES } from '../common/rpc/release.ts'
+import { NODE_KINDS, RELEASES, RELEASES_FILE, recordsFile } from '@cluster/peer-kit/rpc'
+import {
+  adoptionStore,
+  LevelLedger,
+  LevelSizeStore,
+  levelHistoryStores,
+  MemoryLedger,
+  pendingCollectionFile,
+  scrubFile,
+  verifiedFile,
+} from '@cluster/replica'
+import { trustedTimeFile } from '../claims/expiry/trusted-time-file.ts'
+import { confirmationsFile } from '../holdings/confirmations-file.ts'
 import { adminStateFile } from '../membership/peers/admin-state-file.ts'
 import { OWN_KINDS } from '../membership/peers/backup-guard.ts'
 import { peerNamesFile } from '../membership/peers/peer-names-file.ts'
-import { confirmationsFile } from '../replication/replicas/confirmations-file.ts'
-import { trustedTimeFile } from '../services/pins/expiry/trusted-time-file.ts'
-import { adoptionStore } from '../storage/adoption/folder-store.ts'
-import { scrubFile, verifiedFile } from '../storage/blocks/index.ts'
-import { levelHistoryStores } from '../storage/history/stores.ts'
-import { LevelLedger } from '../storage/tracker/level-ledger.ts'
-import { MemoryLedger } from '../storage/tracker/memory-ledger.ts'
 import type { PeerAdapters } from './peer-adapters.ts'
 
 type Stores = Pick<

@@ -1,6 +1,6 @@
 import { ClusterError } from '@cluster/interface'
 import type { PeerHealthFacts } from '@cluster/interface/health'
-import type { LocalPeer } from '../common/rpc/remote-peers.ts'
+import type { LocalPeer } from '@cluster/peer-kit/rpc'
 
 export interface AttachedWebhooks {
   /** Answers another peer's call of `Cluster.Webhooks`. */

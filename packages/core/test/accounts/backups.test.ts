@@ -14,7 +14,7 @@ import {
 } from '@cluster/interface'
 import { SeededRandom } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { addOptions } from '../support/uploads.ts'
+import { addOptions } from '../../../replica/test/support/uploads.ts'
 import { clockOffBy, now, pass, reaches, run, virtualPeer } from '../support/virtual-peer.ts'
 import { account, backupOf, cidsOf, flat, once } from './support.ts'
 

@@ -2,9 +2,9 @@ import { ClusterError, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/inte
 import { unlessAborted } from '@cluster/runtime'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
-import { collectUnattended } from '../../src/services/content/index.ts'
-import { cidOf } from '../support/cids.ts'
-import type { FakeIpfs } from '../support/fake-ipfs.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import type { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
+import { collectUnattended } from '../../src/content/index.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
 import { account, onePeer, reaches } from './support.ts'
 

@@ -1,9 +1,9 @@
 import { ADMIN_ACCOUNT, followedPath, type ResolvedName, type ResolveNameOptions } from '@cluster/interface'
 import { assert, expect, it, vi } from 'vitest'
-import { AccountRequests } from '../../src/services/accounts/view/requests.ts'
-import { cidOf } from '../support/cids.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
+import { AccountRequests } from '../../src/accounts/view/requests.ts'
 import { blocks, directory, leaf } from '../support/dags.ts'
-import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { run, until, virtualPeer } from '../support/virtual-peer.ts'
 import { ALL, account } from './support.ts'
 

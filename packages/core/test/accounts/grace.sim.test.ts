@@ -1,7 +1,7 @@
 import { type AccountView, type BulkChange, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
 import { describe, expect, it, vi } from 'vitest'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { each, Peers } from '../history/peers.ts'
-import { cidOf } from '../support/cids.ts'
 import { account, ROOT } from './support.ts'
 
 const cid = cidOf('content')

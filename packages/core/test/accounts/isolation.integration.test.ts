@@ -11,10 +11,10 @@ import {
 } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { addOptions } from '../../../replica/test/support/uploads.ts'
 import { Peers } from '../history/peers.ts'
-import { cidOf } from '../support/cids.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
-import { addOptions } from '../support/uploads.ts'
 import { account, cidsOf, flat, once, onePeer, reaches } from './support.ts'
 
 const [shared, fresh] = [cidOf('shared'), cidOf('fresh')]

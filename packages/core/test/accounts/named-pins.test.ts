@@ -1,7 +1,7 @@
 import { ADMIN_ACCOUNT, type Operations, type PinListOptions, PinType, pinHasName, pinOf } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../support/cids.ts'
-import { addOptions, file, upload } from '../support/uploads.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { addOptions, file, upload } from '../../../replica/test/support/uploads.ts'
 import { until, virtualPeer } from '../support/virtual-peer.ts'
 import { ALL, account, backupOf, flat } from './support.ts'
 

@@ -5,10 +5,10 @@ import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embed
 import { node, rawBlock } from '@cluster/ipfs-connector/testing'
 import { eventually } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
-import { VersionComparer } from '../../src/services/accounts/compare.ts'
-import { AccountStore } from '../../src/services/accounts/store.ts'
+import { addOptions, file, upload } from '../../../replica/test/support/uploads.ts'
+import { VersionComparer } from '../../src/accounts/compare.ts'
+import { AccountStore } from '../../src/accounts/store.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
-import { addOptions, file, upload } from '../support/uploads.ts'
 import { account, accountAtFormat3, flat, reaches } from './support.ts'
 
 const FILES = 300

@@ -7,8 +7,8 @@ import {
   pinOf,
 } from '@cluster/interface'
 import { expect, it } from 'vitest'
-import { FakeIpfs } from '../support/fake-ipfs.ts'
-import { addOptions } from '../support/uploads.ts'
+import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
+import { addOptions } from '../../../replica/test/support/uploads.ts'
 import { run, virtualPeer } from '../support/virtual-peer.ts'
 import { ALL, account, backupOf, cidsOf, flat, once } from './support.ts'
 

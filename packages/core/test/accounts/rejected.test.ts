@@ -1,7 +1,7 @@
 import { ClusterError, pinOf } from '@cluster/interface'
 import { expect, it } from 'vitest'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { Peers } from '../history/peers.ts'
-import { cidOf } from '../support/cids.ts'
 import { account } from './support.ts'
 
 it('content that Kubo rejects is kept while it is requested, and does not hold up the collection', async () => {

@@ -1,7 +1,7 @@
 import { ClusterError } from '@cluster/interface'
 import { expect, it } from 'vitest'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { Peers } from '../history/peers.ts'
-import { cidOf } from '../support/cids.ts'
 import { account } from './support.ts'
 
 const cid = cidOf('content')

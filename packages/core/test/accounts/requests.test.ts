@@ -10,8 +10,8 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { each } from '../history/peers.ts'
-import { cidOf } from '../support/cids.ts'
 import { now, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 import { ALL, account, cidsOf, flat } from './support.ts'
 

@@ -1,6 +1,6 @@
 import { pinOf } from '@cluster/interface'
 import { expect, it } from 'vitest'
-import { cidOf } from '../support/cids.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { pass, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 import { ALL, account, backupOf, cidsOf, flat, once, ROOT } from './support.ts'
 

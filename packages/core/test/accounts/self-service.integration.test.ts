@@ -1,9 +1,9 @@
 import { type AccountView, type AddOptions, type AddSource, pinOf } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { cidOf } from '../support/cids.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { addOptions } from '../../../replica/test/support/uploads.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
-import { addOptions } from '../support/uploads.ts'
 import { ALL, account, backupOf, cidsOf, flat, once, onePeer, ROOT, reaches } from './support.ts'
 
 const DAY_MS = 86_400_000

@@ -9,8 +9,8 @@ import {
 } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { expect, onTestFinished } from 'vitest'
+import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { createPeer, type Peer, type PeerOptions } from '../../src/index.ts'
-import { FakeIpfs } from '../support/fake-ipfs.ts'
 
 export const ROOT = { by: { user: 'root', address: undefined } }
 export const ALL: readonly Scope[] = ['read', 'pin', 'unpin', 'add']

@@ -1,7 +1,7 @@
 import type { AddOptions, Operations } from '@cluster/interface'
 import { expect, it, vi } from 'vitest'
-import { PinService } from '../../src/services/pins/index.ts'
-import { addOptions } from '../support/uploads.ts'
+import { addOptions } from '../../../replica/test/support/uploads.ts'
+import { PinService } from '../../src/claims/index.ts'
 import { until, virtualPeer } from '../support/virtual-peer.ts'
 import { ALL, account, cidsOf } from './support.ts'
 

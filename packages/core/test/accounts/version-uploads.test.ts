@@ -8,8 +8,8 @@ import {
   pinOf,
 } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../support/cids.ts'
-import { addOptions } from '../support/uploads.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { addOptions } from '../../../replica/test/support/uploads.ts'
 import { pass, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 import { ALL, account, cidsOf, flat, once } from './support.ts'
 

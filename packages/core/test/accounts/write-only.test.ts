@@ -1,6 +1,6 @@
 import { pinOf } from '@cluster/interface'
 import { expect, it } from 'vitest'
-import { addOptions, collect, file, upload } from '../support/uploads.ts'
+import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { run, virtualPeer } from '../support/virtual-peer.ts'
 import { account } from './support.ts'
 

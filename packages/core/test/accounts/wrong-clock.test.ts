@@ -1,7 +1,7 @@
 import { type AddOptions, type AddSource, type Clock, ClusterError, millisOf, pinOf } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../support/cids.ts'
-import { addOptions } from '../support/uploads.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { addOptions } from '../../../replica/test/support/uploads.ts'
 import { clockOffBy, pass, run, virtualPeer } from '../support/virtual-peer.ts'
 import { ALL, account, flat, once } from './support.ts'
 

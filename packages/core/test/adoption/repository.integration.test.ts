@@ -9,9 +9,9 @@ import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embed
 import { rawBlock, stream } from '@cluster/ipfs-connector/testing'
 import { eventually } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
+import { checkRepository } from '../../../replica/src/adoption/repository.ts'
+import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { createPeer } from '../../src/node/create-peer.ts'
-import { checkRepository } from '../../src/storage/adoption/repository.ts'
-import { FakeIpfs } from '../support/fake-ipfs.ts'
 
 /** A peer's directory, in which `ipfs` stands for the mount point of a disk. */
 async function machine() {

@@ -2,9 +2,9 @@ import { type BlockRun, type PeerId, pinOf } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import type { WantedRun } from '../../src/common/rpc/pull.ts'
-import { dagAt } from '../../src/services/content/files.ts'
-import { BlockReader } from '../../src/storage/blocks/index.ts'
+import type { WantedRun } from '../../../peer-kit/src/rpc/pull.ts'
+import { BlockReader } from '../../../replica/src/blocks/index.ts'
+import { dagAt } from '../../src/content/files.ts'
 import { blocks, bytesOf, file, put } from '../support/dags.ts'
 
 const CHUNK = 256 << 10

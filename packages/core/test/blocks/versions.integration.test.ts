@@ -9,7 +9,7 @@ import { node, rawBlock, stream } from '@cluster/ipfs-connector/testing'
 import { unlessAborted } from '@cluster/runtime'
 import { eventually, FakeKubo } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import type { ClusterSettings } from '../../src/common/settings/cluster.ts'
+import type { ClusterSettings } from '../../../peer-kit/src/settings/cluster.ts'
 import { createPeer } from '../../src/node/create-peer.ts'
 
 const FILE_BYTES = 50_000

@@ -1,10 +1,10 @@
 import { type AddOptions, ClusterError, type Pin, pinOf } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { candidatesFor } from '../../src/replication/placement/allocation.ts'
-import { cidOf } from '../support/cids.ts'
-import { addOptions, collect, file, upload } from '../support/uploads.ts'
+import { type Dag, dagOf, noise } from '../../../replica/test/capacity/dags.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
+import { candidatesFor } from '../../src/placement/allocation.ts'
 import { PEERS, type Peer, World } from '../support/world.ts'
-import { type Dag, dagOf, noise } from './dags.ts'
 
 const [A, B, C] = PEERS
 /** The identity CID of an empty dag-cbor map. */

@@ -1,7 +1,7 @@
 import { type BulkLine, pinOf } from '@cluster/interface'
 import { expect, it } from 'vitest'
-import { cidOf } from '../support/cids.ts'
-import { addOptions, collect, file, upload } from '../support/uploads.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { until, virtualPeer } from '../support/virtual-peer.ts'
 
 const SHORTAGE = 'its state disk has 1 MB free'

@@ -1,8 +1,8 @@
 import type { AddOptions } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { addOptions, collect, file, upload } from '../support/uploads.ts'
+import { noise } from '../../../replica/test/capacity/dags.ts'
+import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { PEERS, type Peer, World } from '../support/world.ts'
-import { noise } from './dags.ts'
 
 const [A, B, C] = PEERS
 const FULL = { code: 'PEER_FULL' }

@@ -3,8 +3,8 @@ import type { IpfsConnector } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { unlessAborted } from '@cluster/runtime'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { DagIpfs } from '../support/dag-ipfs.ts'
-import { addOptions, collect, file, upload } from '../support/uploads.ts'
+import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
+import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { World } from '../support/world.ts'
 
 /** Each directory has a bad file, so that no two of them are read at the same time. */

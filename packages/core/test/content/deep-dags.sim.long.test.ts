@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from 'vitest'
-import { entriesAt } from '../../src/services/content/files.ts'
+import { entriesAt } from '../../src/content/files.ts'
 import { cbor, chain, cidsIn } from '../support/chains.ts'
 import { blocks, bytesOf, counts, deps, directory, leaf, node, open, shard } from '../support/dags.ts'
 

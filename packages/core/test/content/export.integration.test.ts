@@ -11,7 +11,7 @@ import type { CID } from 'multiformats/cid'
 import { beforeEach, expect, it, onTestFinished } from 'vitest'
 import { malform } from '../../../exporter/test/malformed.ts'
 import { importZeros } from '../../../exporter/test/zeros.ts'
-import { dagAt, entriesAt } from '../../src/services/content/files.ts'
+import { dagAt, entriesAt } from '../../src/content/files.ts'
 import {
   blocks,
   bytesOf,

@@ -1,7 +1,7 @@
 import type { AddSource } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { addOptions, collect, file, upload } from '../support/uploads.ts'
+import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { World } from '../support/world.ts'
 
 const LONG = 'long '.repeat(200_000)

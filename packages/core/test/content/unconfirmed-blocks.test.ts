@@ -1,9 +1,9 @@
 import { ClusterError, type GcOptions, type PeerId, PinType, pinOf } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { collectUnattended } from '../../src/services/content/index.ts'
-import { dagOf, noise } from '../capacity/dags.ts'
-import { cidOf } from '../support/cids.ts'
-import { file } from '../support/uploads.ts'
+import { dagOf, noise } from '../../../replica/test/capacity/dags.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { file } from '../../../replica/test/support/uploads.ts'
+import { collectUnattended } from '../../src/content/index.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const [A, B, C] = PEERS

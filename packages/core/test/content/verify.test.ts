@@ -1,8 +1,8 @@
 import { type PinsetCheck, PinType, pinOf, TrackerStatus } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { SAMPLE_INTERVAL_MS } from '../../src/storage/blocks/check/sampler.ts'
-import { cidOf } from '../support/cids.ts'
+import { SAMPLE_INTERVAL_MS } from '../../../replica/src/blocks/check/sampler.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]

@@ -2,7 +2,7 @@ import { ACCOUNT_NAME } from '@cluster/accounts'
 import { ADMIN_ACCOUNT, isClusterError } from '@cluster/interface'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { accountLabel, addressFor, parseHost } from '../../src/services/gateway/sites/addresses.ts'
+import { accountLabel, addressFor, parseHost } from '../../src/gateway/sites/addresses.ts'
 
 it.each([
   ['WWW.Example.ORG.', 'www.example.org'],

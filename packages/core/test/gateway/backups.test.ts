@@ -1,7 +1,7 @@
 import { pinOf, storedPinJson } from '@cluster/interface'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { isBackupChunk } from '../../src/services/publishing/backups.ts'
+import { isBackupChunk } from '../../../publishing/src/check/backups.ts'
 import { ALL, account, backupOf } from '../accounts/support.ts'
 import { blocks, leaf, node } from '../support/dags.ts'
 import { virtualPeer } from '../support/virtual-peer.ts'

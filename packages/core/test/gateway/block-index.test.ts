@@ -9,12 +9,12 @@ import * as dagPb from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
 import type { CID } from 'multiformats/cid'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { BlockIndex } from '../../src/services/gateway/blocks/block-index.ts'
-import { BlockCache } from '../../src/services/gateway/blocks/cache.ts'
-import { IndexStore } from '../../src/services/gateway/blocks/index-store.ts'
-import { ServedPins } from '../../src/services/gateway/blocks/served-pins.ts'
+import { MemoryState } from '../../../replica/test/support/memory-state.ts'
+import { BlockIndex } from '../../src/gateway/blocks/block-index.ts'
+import { BlockCache } from '../../src/gateway/blocks/cache.ts'
+import { IndexStore } from '../../src/gateway/blocks/index-store.ts'
+import { ServedPins } from '../../src/gateway/blocks/served-pins.ts'
 import { blocks, directory, leaf, node, put } from '../support/dags.ts'
-import { MemoryState } from '../support/memory-state.ts'
 
 const a = leaf('a')
 const root = directory(['a', a])

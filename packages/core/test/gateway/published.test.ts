@@ -2,10 +2,10 @@ import { keyOf } from '@cluster/connector-kit'
 import { type AccountView, PinKey, pinOf, publishedMark, type SiteAddress, type WantedPin } from '@cluster/interface'
 import type { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
+import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
+import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { account, flat, ROOT } from '../accounts/support.ts'
-import { DagIpfs } from '../support/dag-ipfs.ts'
 import { blocks, directory, leaf } from '../support/dags.ts'
-import { addOptions, collect, file, upload } from '../support/uploads.ts'
 import { now, pass, reaches, run, until, virtualPeer } from '../support/virtual-peer.ts'
 
 const page = leaf('page')

@@ -1,6 +1,6 @@
 import { ADMIN_ACCOUNT, addOptionsOf } from '@cluster/interface'
 import { expect, it } from 'vitest'
-import { siteKeysOf } from '../../src/services/gateway/takedowns/site-roots.ts'
+import { siteKeysOf } from '../../src/gateway/takedowns/site-roots.ts'
 import { ALL, account, once } from '../accounts/support.ts'
 import { reaches, virtualPeer } from '../support/virtual-peer.ts'
 

@@ -8,9 +8,9 @@ import {
 } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { recordCid } from '../../src/services/gateway/records.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { recordCid } from '../../src/gateway/records.ts'
 import { ALL, account, backupOf, flat, once, onePeer, ROOT, reaches } from '../accounts/support.ts'
-import { cidOf } from '../support/cids.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
 import { World } from '../support/world.ts'
 

@@ -19,12 +19,12 @@ import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import type { PeerClient } from '../../src/common/rpc/rpc-remote-peers.ts'
+import type { PeerClient } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
+import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
+import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 // The peers import this on the first lookup, which must not take virtual time.
-import { BlockIndex } from '../../src/services/gateway/blocks/block-index.ts'
-import { DagIpfs } from '../support/dag-ipfs.ts'
+import { BlockIndex } from '../../src/gateway/blocks/block-index.ts'
 import { blocks, directory, file as fileOf, leaf, put } from '../support/dags.ts'
-import { addOptions, collect, file, upload } from '../support/uploads.ts'
 import { World } from '../support/world.ts'
 
 const [a, b] = [leaf('a'), leaf('b')]

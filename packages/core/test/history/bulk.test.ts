@@ -1,10 +1,10 @@
 import { type BulkLine, type CidText, ClusterError, pinOf, type RestoredPin } from '@cluster/interface'
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
-import { BATCH_MAX } from '../../src/services/pins/bulk/plan.ts'
-import { ReadAhead } from '../../src/services/pins/bulk/read-ahead.ts'
-import { memoryHistoryStores } from '../../src/storage/history/stores.ts'
-import { cidOf } from '../support/cids.ts'
+import { memoryHistoryStores } from '../../../replica/src/history/stores.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { BATCH_MAX } from '../../src/claims/bulk/plan.ts'
+import { ReadAhead } from '../../src/claims/bulk/read-ahead.ts'
 import { each, Peers } from './peers.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]

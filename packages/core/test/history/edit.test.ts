@@ -9,8 +9,8 @@ import {
   pinOf,
 } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { ALL, account, cidsOf, flat } from '../accounts/support.ts'
-import { cidOf } from '../support/cids.ts'
 import { reaches, virtualPeer } from '../support/virtual-peer.ts'
 import { Peers } from './peers.ts'
 

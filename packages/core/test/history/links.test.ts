@@ -10,9 +10,9 @@ import {
   type RestoredPin,
 } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
 import { ALL, account, backupOf, flat, once, ROOT } from '../accounts/support.ts'
-import { cidOf } from '../support/cids.ts'
-import { DagIpfs } from '../support/dag-ipfs.ts'
 import { blocks, leaf } from '../support/dags.ts'
 import { now, pass, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 

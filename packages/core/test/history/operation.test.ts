@@ -2,8 +2,8 @@ import { decodeLogOp, encodeLogOp } from '@cluster/consensus-raft'
 import { pinOf } from '@cluster/interface'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { formatOperation, parseOperation } from '../../src/storage/history/operation.ts'
-import { cidOf } from '../support/cids.ts'
+import { formatOperation, parseOperation } from '../../../replica/src/history/operation.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 
 const operations = fc.record({
   id: fc.stringMatching(/^[0-9a-f]{12}$/),

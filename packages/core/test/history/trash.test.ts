@@ -1,9 +1,9 @@
 import { ADMIN_ACCOUNT, type BulkChange, nanosOf, PinKey, PinType, pinOf } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { describe, expect, it, vi } from 'vitest'
-import { BATCH_MAX } from '../../src/services/pins/bulk/plan.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { BATCH_MAX } from '../../src/claims/bulk/plan.ts'
 import { ALL, account, flat, ROOT } from '../accounts/support.ts'
-import { cidOf } from '../support/cids.ts'
 import { now, virtualPeer } from '../support/virtual-peer.ts'
 import { each, Peers } from './peers.ts'
 

@@ -1,10 +1,10 @@
 import { ADMIN_ACCOUNT, type BulkChange, type CidText, nanosOf, type Pin, pinOf } from '@cluster/interface'
 import { isPart, withNeeds } from '@cluster/pinset'
 import { describe, expect, it } from 'vitest'
-import { memoryHistoryStores } from '../../src/storage/history/stores.ts'
+import { memoryHistoryStores } from '../../../replica/src/history/stores.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { addOptions, file, upload } from '../../../replica/test/support/uploads.ts'
 import { ALL } from '../accounts/support.ts'
-import { cidOf } from '../support/cids.ts'
-import { addOptions, file, upload } from '../support/uploads.ts'
 import { each, Peers } from './peers.ts'
 
 const [a, b, c] = [cidOf('a'), cidOf('b'), cidOf('c')]

@@ -3,12 +3,12 @@ import { cidToBytes } from '@cluster/interface/forms'
 import { encodePinRecord } from '@cluster/pinset'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { defaultHistorySettings } from '../../src/common/settings/history.ts'
-import { SteadyClock } from '../../src/services/pins/expiry/steady-clock.ts'
-import { History } from '../../src/storage/history/history.ts'
-import { formatOperation } from '../../src/storage/history/operation.ts'
-import { memoryHistoryStores } from '../../src/storage/history/stores.ts'
-import { cidOf } from '../support/cids.ts'
+import { defaultHistorySettings } from '../../../peer-kit/src/settings/history.ts'
+import { History } from '../../../replica/src/history/history.ts'
+import { formatOperation } from '../../../replica/src/history/operation.ts'
+import { memoryHistoryStores } from '../../../replica/src/history/stores.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { SteadyClock } from '../../src/claims/expiry/steady-clock.ts'
 
 const HOUR = 3_600_000
 const DAY = 24 * HOUR

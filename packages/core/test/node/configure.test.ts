@@ -1,8 +1,8 @@
 import { pinOf } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, expect, it } from 'vitest'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { TagsInformer } from '../../src/membership/monitor/informer/tags.ts'
-import { cidOf } from '../support/cids.ts'
 import { testSettings, World } from '../support/world.ts'
 
 let world: World

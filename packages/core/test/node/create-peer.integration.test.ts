@@ -10,10 +10,10 @@ import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { PEERS } from '../../../pinset/test/samples.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { createPeer } from '../../src/node/create-peer.ts'
 import { Tasks } from '../../src/node/tasks.ts'
-import { cidOf } from '../support/cids.ts'
-import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
 
 const listen = async () => {

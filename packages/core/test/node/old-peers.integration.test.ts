@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { pinOf } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { cidOf } from '../support/cids.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
 
 const RECORDS = 'raft/peer-releases.json'

@@ -1,7 +1,7 @@
 import { nanosOf, pinOf } from '@cluster/interface'
 import { afterEach, describe, expect, it } from 'vitest'
-import { cidOf } from '../support/cids.ts'
-import { addOptions, upload } from '../support/uploads.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { addOptions, upload } from '../../../replica/test/support/uploads.ts'
 import { PEERS, World } from '../support/world.ts'
 
 let world: World

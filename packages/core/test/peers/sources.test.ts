@@ -1,8 +1,8 @@
 import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { type SourcesDeps, sourcesOf } from '../../src/membership/peers/sources.ts'
-import { cidOf } from '../support/cids.ts'
+import { type SourcesDeps, sourcesOf } from '../../../replica/src/tracker/sources.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { World } from '../support/world.ts'
 
 const [pinned, stored, absent] = [cidOf('pinned'), cidOf('stored'), cidOf('absent')]

@@ -1,9 +1,9 @@
 import type { Metric, MultiaddrText } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
+import { completeFake } from '../../../replica/test/support/connector.ts'
 import { encodePing } from '../../src/membership/peers/identity.ts'
 import { SwarmLinks, type SwarmLinksDeps } from '../../src/membership/peers/swarms.ts'
-import { completeFake } from '../support/connector.ts'
 
 const INTERVAL_MS = 30_000
 const address = '/ip4/10.0.0.2/tcp/4001'

@@ -1,8 +1,8 @@
 import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { stateOfStatus } from '../../src/replication/replicas/report.ts'
-import { cidOf } from '../support/cids.ts'
-import { addOptions, collect, file, upload } from '../support/uploads.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
+import { stateOfStatus } from '../../src/holdings/report.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const [A, B, C] = PEERS

@@ -1,9 +1,9 @@
 import { ClusterError, type PeerId, pinOf } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { dagOf, noise } from '../../../replica/test/capacity/dags.ts'
+import { file } from '../../../replica/test/support/uploads.ts'
+import { collectUnattended } from '../../src/content/index.ts'
 import { NEVER_EXPIRES } from '../../src/membership/peers/index.ts'
-import { collectUnattended } from '../../src/services/content/index.ts'
-import { dagOf, noise } from '../capacity/dags.ts'
-import { file } from '../support/uploads.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const [, B, C] = PEERS

@@ -1,7 +1,7 @@
 import { ClusterError, pinOf } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
-import { assessDeparture } from '../../src/replication/placement/reconciler/departure.ts'
-import { cidOf } from '../support/cids.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { assessDeparture } from '../../src/placement/reconciler/departure.ts'
 import {
   allocatedTo,
   bytesOn,

@@ -1,7 +1,7 @@
 import { ClusterError, type PeerRemoval, pinOf } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../support/cids.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const a = cidOf('a')

@@ -1,8 +1,8 @@
 import { type PeerId, pinOf } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { actAsGo } from '../support/act-as.ts'
-import { cidOf } from '../support/cids.ts'
 import { PEERS, type Peer, World } from '../support/world.ts'
 
 const [first, second, third] = PEERS

@@ -1,10 +1,10 @@
 import type { IpfsConnector, Operations, PeerId } from '@cluster/interface'
 import { describe, expect, it, vi } from 'vitest'
-import { InFlight } from '../../src/replication/placement/allocator/in-flight.ts'
-import { noise } from '../capacity/dags.ts'
+import { noise } from '../../../replica/test/capacity/dags.ts'
+import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
+import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
+import { InFlight } from '../../src/placement/allocator/in-flight.ts'
 import { Peers } from '../history/peers.ts'
-import { DagIpfs } from '../support/dag-ipfs.ts'
-import { addOptions, collect, file, upload } from '../support/uploads.ts'
 
 const SIZE = 200_000
 const AMPLE = 100 * SIZE

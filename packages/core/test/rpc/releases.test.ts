@@ -1,10 +1,10 @@
 import { ClusterError, type PeerId } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { goMembers, holdingsOf, lacking } from '../../src/common/rpc/fallbacks.ts'
-import type { Records } from '../../src/common/rpc/member-records.ts'
-import type { Release } from '../../src/common/rpc/release.ts'
-import { createRemotePeers, type PeerClient } from '../../src/common/rpc/rpc-remote-peers.ts'
+import { goMembers, holdingsOf, lacking } from '../../../peer-kit/src/rpc/fallbacks.ts'
+import type { Records } from '../../../peer-kit/src/rpc/member-records.ts'
+import type { Release } from '../../../peer-kit/src/rpc/release.ts'
+import { createRemotePeers, type PeerClient } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
 import { remotePeersOf } from '../support/compose.ts'
 
 const GO = { 'PinTracker.Status': { status: 0 } }

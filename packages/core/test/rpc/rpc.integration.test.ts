@@ -23,14 +23,20 @@ import type { Libp2p } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import type { HistoryRequest } from '../../../peer-kit/src/rpc/history.ts'
+import { peerMethods } from '../../../peer-kit/src/rpc/methods.ts'
+import type { AgedMetric, MetricWatch } from '../../../peer-kit/src/rpc/metric-table.ts'
+import type { LocalPeer, RemotePeers } from '../../../peer-kit/src/rpc/remote-peers.ts'
+import type { ReportChunk, ReportRequest } from '../../../peer-kit/src/rpc/replica-report.ts'
+import { createRemotePeers } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
+import type {
+  BatchMessage,
+  BeginUpload,
+  CompleteDags,
+  SmallUpload,
+  UploadRoots,
+} from '../../../peer-kit/src/rpc/uploads.ts'
 import { cidOf, PEERS } from '../../../pinset/test/samples.ts'
-import type { HistoryRequest } from '../../src/common/rpc/history.ts'
-import { peerMethods } from '../../src/common/rpc/methods.ts'
-import type { AgedMetric, MetricWatch } from '../../src/common/rpc/metric-table.ts'
-import type { LocalPeer, RemotePeers } from '../../src/common/rpc/remote-peers.ts'
-import type { ReportChunk, ReportRequest } from '../../src/common/rpc/replica-report.ts'
-import { createRemotePeers } from '../../src/common/rpc/rpc-remote-peers.ts'
-import type { BatchMessage, BeginUpload, CompleteDags, SmallUpload, UploadRoots } from '../../src/common/rpc/uploads.ts'
 import { requestLogStatus, rpcHandlers } from '../../src/node/raft-rpc.ts'
 
 const info = (id: PeerId): PeerInfo => ({

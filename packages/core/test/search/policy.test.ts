@@ -9,10 +9,10 @@ import {
   SCOPES,
 } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
+import { addOptions } from '../../../replica/test/support/uploads.ts'
 import { ALL, account, backupOf, flat, once, ROOT } from '../accounts/support.ts'
-import { cidOf } from '../support/cids.ts'
-import { FakeIpfs } from '../support/fake-ipfs.ts'
-import { addOptions } from '../support/uploads.ts'
 import { reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]

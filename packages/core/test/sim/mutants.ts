@@ -27,7 +27,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 99,
     edits: [
       {
-        file: 'replication/placement/drain.ts',
+        file: 'placement/drain.ts',
         right: "await adminStates.set('drain', peer, NEVER_EXPIRES)",
         wrong:
           "if (adminStates.has('drain', peer) && first.movable === 0) return\nawait adminStates.set('drain', peer, NEVER_EXPIRES)",
@@ -40,7 +40,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: SCRIPTED_SEED,
     edits: [
       {
-        file: 'replication/placement/reconciler/leave.ts',
+        file: 'placement/reconciler/leave.ts',
         right: 'if (departure.movable > 0 && ',
         wrong: 'if (departure.unplaced === 0) return true\nif (departure.movable > 0 && ',
       },
@@ -52,7 +52,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 665,
     edits: [
       {
-        file: 'replication/placement/reconciler/departure.ts',
+        file: 'placement/reconciler/departure.ts',
         right: 'if (isEverywhere(pin)) counts.everywhere++',
         wrong: 'if (isEverywhere(pin)) return void counts.everywhere++',
       },
@@ -64,7 +64,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 1,
     edits: [
       {
-        file: 'replication/replicas/observed.ts',
+        file: 'holdings/observed.ts',
         right: 'if (isConfirmed(state)) all.push',
         wrong: "if (state !== 'unknown' && isAllocatedTo(pin, name)) all.push",
       },
@@ -76,7 +76,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 5362,
     edits: [
       {
-        file: 'replication/placement/reconciler/plan.ts',
+        file: 'placement/reconciler/plan.ts',
         right: "if (cannotStore(state)) return 'cannot-store'",
         wrong: '',
       },
@@ -98,7 +98,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'the content of a bulk removal is freed at once',
     violates: ['undo'],
     seed: 5056,
-    edits: [{ file: 'services/pins/bulk/apply.ts', right: 'hasGrace: !purges', wrong: 'hasGrace: false' }],
+    edits: [{ file: 'claims/bulk/apply.ts', right: 'hasGrace: !purges', wrong: 'hasGrace: false' }],
   },
   'ignores-checksum': {
     bug: 'a restore does not compare the checksum of its backup',
@@ -124,7 +124,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 97,
     edits: [
       {
-        file: 'services/accounts/leader/observe.ts',
+        file: 'accounts/leader/observe.ts',
         right: 'replicationOf(request.replicationFactorMin,',
         wrong: 'replicationOf(1,',
       },
@@ -136,7 +136,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 21,
     edits: [
       {
-        file: 'replication/placement/reconciler/coordinator.ts',
+        file: 'placement/reconciler/coordinator.ts',
         right: 'if (leader === deps.self && candidates.includes(leader)) return leader',
         wrong: 'return candidates[0]',
       },
@@ -153,7 +153,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: SCRIPTED_SEED,
     edits: [
       {
-        file: 'replication/placement/reconciler/plan.ts',
+        file: 'placement/reconciler/plan.ts',
         right: 'if (cannotStore(state))',
         wrong: "if (cannotStore(state) && state !== 'read-only')",
       },
@@ -163,9 +163,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'a pin never returns to its maximum',
     violates: ['repair'],
     seed: 94,
-    edits: [
-      { file: 'replication/placement/reconciler/plan.ts', right: 'wantsMore = restores || ', wrong: 'wantsMore = ' },
-    ],
+    edits: [{ file: 'placement/reconciler/plan.ts', right: 'wantsMore = restores || ', wrong: 'wantsMore = ' }],
   },
   'drops-before-copy': {
     bug: 'a rebalance drops a replica before the new one exists',
@@ -173,7 +171,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: SCRIPTED_SEED,
     edits: [
       {
-        file: 'replication/placement/reconciler/plan.ts',
+        file: 'placement/reconciler/plan.ts',
         right: '!wanted.includes(peer) && hasArrived',
         wrong: '!wanted.includes(peer) && isCovered',
       },
@@ -185,13 +183,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 22,
     edits: [
       {
-        file: 'replication/placement/allocator/balance.ts',
+        file: 'placement/allocator/balance.ts',
         right:
           'if (parts.every((peers) => domains.spreadOf(withPeerReplaced(peers, from, to)) >= domains.spreadOf(peers)))',
         wrong: '',
       },
       {
-        file: 'replication/placement/reconciler/plan.ts',
+        file: 'placement/reconciler/plan.ts',
         right: 'const wanted = domains.trim(staying, max)',
         wrong: 'const wanted = staying.slice(0, max)',
       },
@@ -203,7 +201,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 240,
     edits: [
       {
-        file: 'replication/retention/collect.ts',
+        file: 'holds/collect.ts',
         right: 'await blocksToKeep(deps, survey, { ...options, isFull })',
         wrong: '[]',
       },
@@ -213,21 +211,23 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'the nodes of a lease link to none of its blocks',
     violates: ['add'],
     seed: 48,
-    edits: [{ file: 'storage/blocks/store/writer.ts', right: 'rawLinks(batches.flatMap(cidsOf))', wrong: '[]' }],
+    edits: [
+      { file: '../../replica/src/blocks/store/writer.ts', right: 'rawLinks(batches.flatMap(cidsOf))', wrong: '[]' },
+    ],
   },
   'lease-ends-before-pin': {
     bug: 'a lease ends with its upload, before IPFS has pinned the content',
     violates: ['add'],
     seed: 48,
-    edits: [{ file: 'storage/blocks/store/leases.ts', right: 'if (roots.length === 0)', wrong: 'if (true)' }],
+    edits: [{ file: '../../replica/src/blocks/store/leases.ts', right: 'if (roots.length === 0)', wrong: 'if (true)' }],
   },
   'collects-leased': {
     bug: 'an embedded node collects the blocks of a lease whose nodes are not pinned',
     violates: ['add'],
     seed: 48,
     edits: [
-      { file: 'replication/retention/collect.ts', right: '[...keep, ...leased]', wrong: 'keep' },
-      { file: 'replication/retention/collect.ts', right: 'spare, takeNeeded }', wrong: 'spare }' },
+      { file: 'holds/collect.ts', right: '[...keep, ...leased]', wrong: 'keep' },
+      { file: 'holds/collect.ts', right: 'spare, takeNeeded }', wrong: 'spare }' },
     ],
   },
   'keeps-interrupted': {
@@ -236,7 +236,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 58,
     edits: [
       {
-        file: 'storage/blocks/store/leases.ts',
+        file: '../../replica/src/blocks/store/leases.ts',
         right: 'releaseInterrupted(): void {',
         wrong: 'releaseInterrupted(): void { return',
       },
@@ -246,7 +246,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'an automatic collection ignores the grace period',
     violates: ['deadline'],
     seed: 68,
-    edits: [{ file: 'services/content/gc.ts', right: 'spare: collection?.spare', wrong: 'spare: undefined' }],
+    edits: [{ file: 'content/gc.ts', right: 'spare: collection?.spare', wrong: 'spare: undefined' }],
   },
   'halves-deadline': {
     bug: 'the grace period of a single removal ends early',
@@ -254,7 +254,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 68,
     edits: [
       {
-        file: 'storage/history/grace-rules.ts',
+        file: '../../replica/src/history/grace-rules.ts',
         right: 'start + this.#deps.settings.gracePeriodMs)',
         wrong: 'start + this.#deps.settings.gracePeriodMs / 2)',
       },
@@ -264,13 +264,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'the content of a bulk removal gets another grace period when it is unpinned',
     violates: ['deadline'],
     seed: 68,
-    edits: [{ file: 'replication/retention/replicas.ts', right: 'if (!removedAt ||', wrong: 'if (true ||' }],
+    edits: [{ file: 'holds/replicas.ts', right: 'if (!removedAt ||', wrong: 'if (true ||' }],
   },
   'sweeps-restored': {
     bug: 'a running collection does not learn of the pins that are restored meanwhile',
     violates: ['add'],
     seed: 68,
-    edits: [{ file: 'replication/retention/collect.ts', right: 'spare, takeNeeded }', wrong: 'spare }' }],
+    edits: [{ file: 'holds/collect.ts', right: 'spare, takeNeeded }', wrong: 'spare }' }],
   },
   'trusts-pin-list': {
     bug: 'a listed replica counts without being read',
@@ -278,7 +278,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 1162,
     edits: [
       {
-        file: 'replication/replicas/own-replica.ts',
+        file: 'holdings/own-replica.ts',
         right: 'const stored = await state.get(pin.cid)',
         wrong: "return 'intact'\nconst stored = undefined",
       },

@@ -2,9 +2,9 @@ import { ClusterError, type PeerId } from '@cluster/interface'
 import type { Codec } from '@cluster/msgpack'
 import type { CallContext, CallOptions, Method } from '@cluster/rpc'
 import { pause } from '@cluster/runtime'
+import { peerMethods } from '../../../peer-kit/src/rpc/methods.ts'
+import type { PeerClient } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
 import { failureOf, remoteError } from '../../../rpc/src/remote-error.ts'
-import { peerMethods } from '../../src/common/rpc/methods.ts'
-import type { PeerClient } from '../../src/common/rpc/rpc-remote-peers.ts'
 import type { Connection, Endpoint, Network } from './network.ts'
 
 /**

@@ -2,7 +2,7 @@ import { type CidText, errorText, isClusterError, type LogFields, type Logger } 
 import type { RaftStatus } from '@cluster/raft'
 import { pause } from '@cluster/runtime'
 import { SeededRandom } from '@cluster/testkit'
-import { defaultHistorySettings } from '../../src/common/settings/history.ts'
+import { defaultHistorySettings } from '../../../peer-kit/src/settings/history.ts'
 import { defaultSettings } from '../../src/node/default-settings.ts'
 import type { PeerSettings } from '../../src/node/peer-adapters.ts'
 import { Catalog } from './catalog.ts'

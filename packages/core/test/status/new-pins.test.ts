@@ -2,9 +2,9 @@ import { ClusterError, type Pin, PinType, pinOf } from '@cluster/interface'
 import { healthVerdictOf, withReplicaCount } from '@cluster/interface/health'
 import { pause } from '@cluster/runtime'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { YOUNG_MS } from '../../src/services/status/new-pins.ts'
-import { cidOf } from '../support/cids.ts'
-import { collect } from '../support/uploads.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { collect } from '../../../replica/test/support/uploads.ts'
+import { YOUNG_MS } from '../../src/status/new-pins.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const a = cidOf('a')

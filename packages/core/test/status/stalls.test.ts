@@ -9,7 +9,7 @@ import {
 } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, expect, it, vi } from 'vitest'
-import { cidOf } from '../support/cids.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const cid = cidOf('nowhere')

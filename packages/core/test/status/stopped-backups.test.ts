@@ -1,8 +1,8 @@
 import { type AddOptions, type AddSource, type Operations, PinKey } from '@cluster/interface'
 import { expect, it } from 'vitest'
+import { addOptions } from '../../../replica/test/support/uploads.ts'
 import { ALL, account, once, ROOT } from '../accounts/support.ts'
 import { Peers } from '../history/peers.ts'
-import { addOptions } from '../support/uploads.ts'
 import { clockOffBy, pass, run, virtualPeer } from '../support/virtual-peer.ts'
 
 const DAY = 86_400_000

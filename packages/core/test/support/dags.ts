@@ -5,8 +5,8 @@ import * as dagPb from '@ipld/dag-pb'
 import { UnixFS, type UnixFSOptions } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
-import { dagAt } from '../../src/services/content/files.ts'
-import { BlockReader } from '../../src/storage/blocks/index.ts'
+import { BlockReader } from '../../../replica/src/blocks/index.ts'
+import { dagAt } from '../../src/content/files.ts'
 
 /** The blocks of the DAGs that a test has built, which `open` reads. */
 export const blocks = new Map<string, Uint8Array>()

@@ -10,10 +10,10 @@ import type { Libp2p } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { onTestFinished } from 'vitest'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { createPeer, type PeerOptions, type RaftPeer } from '../../src/index.ts'
 import { libp2pNetwork } from '../../src/node/libp2p-network.ts'
-import { cidOf } from './cids.ts'
-import { FakeIpfs } from './fake-ipfs.ts'
 
 /** A peer as a library user starts it: `createPeer` with a folder and a plain libp2p node on loopback. */
 export class LibraryPeer {

@@ -13,7 +13,7 @@ import { encodePinRecord, pinWrite } from '@cluster/pinset'
 import { quorumRefusal } from '@cluster/raft'
 import { unlessAborted } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
-import { MemoryState } from './memory-state.ts'
+import { MemoryState } from '../../../replica/test/support/memory-state.ts'
 
 export interface ProviderOptions {
   /** The optional capabilities to leave out. */

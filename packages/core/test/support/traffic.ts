@@ -1,8 +1,8 @@
 import { pinOf } from '@cluster/interface'
 import type { Method } from '@cluster/rpc'
-import { peerMethods } from '../../src/common/rpc/methods.ts'
-import type { PeerClient } from '../../src/common/rpc/rpc-remote-peers.ts'
-import { cidOf } from './cids.ts'
+import { peerMethods } from '../../../peer-kit/src/rpc/methods.ts'
+import type { PeerClient } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { peerIdAt, World } from './world.ts'
 
 /** The RPCs of all peers together, except for metrics. `bytes` are the encoded arguments and replies, unframed. */

@@ -1,8 +1,8 @@
 import type { AccountView, Clock, RequestStatus } from '@cluster/interface'
 import { SeededRandom, VirtualClock } from '@cluster/testkit'
 import { expect, onTestFinished } from 'vitest'
+import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { createPeer, type PeerOptions } from '../../src/index.ts'
-import { FakeIpfs } from './fake-ipfs.ts'
 
 const STEP_MS = 20
 const LIMIT_MS = 20_000

@@ -1,12 +1,12 @@
 import { type CidText, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
 import { settle, VirtualClock } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { formatOperation } from '../../src/storage/history/operation.ts'
-import { defaultTrackerConfig, type TrackerConfig } from '../../src/storage/tracker/config.ts'
-import { MemoryLedger } from '../../src/storage/tracker/memory-ledger.ts'
-import { cidOf } from '../support/cids.ts'
-import { BatchingIpfs } from '../support/fake-ipfs.ts'
-import { MemoryState } from '../support/memory-state.ts'
+import { formatOperation } from '../../../replica/src/history/operation.ts'
+import { defaultTrackerConfig, type TrackerConfig } from '../../../replica/src/tracker/config.ts'
+import { MemoryLedger } from '../../../replica/src/tracker/memory-ledger.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { BatchingIpfs } from '../../../replica/test/support/fake-ipfs.ts'
+import { MemoryState } from '../../../replica/test/support/memory-state.ts'
 import { NO_GRACE, type TestTracker, trackerOf } from '../support/tracker.ts'
 
 const tagOf = (command: string) => formatOperation({ id: '0123456789ab', command, user: '', time: 0, hasGrace: true })

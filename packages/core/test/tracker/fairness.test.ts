@@ -1,16 +1,16 @@
 import { type CidText, pinOf, withRequesters } from '@cluster/interface'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { defaultTrackerConfig } from '../../src/storage/tracker/config.ts'
-import { FRONT_MAX } from '../../src/storage/tracker/fair-queue.ts'
+import { defaultTrackerConfig } from '../../../replica/src/tracker/config.ts'
+import { FRONT_MAX } from '../../../replica/src/tracker/fair-queue.ts'
 import {
   NO_ACCOUNT,
   NO_FINDINGS,
   newOperation,
   type Operation,
   PLAIN_SHAPE,
-} from '../../src/storage/tracker/operation.ts'
-import { OperationQueue } from '../../src/storage/tracker/queue.ts'
+} from '../../../replica/src/tracker/operation.ts'
+import { OperationQueue } from '../../../replica/src/tracker/queue.ts'
 import { Site } from './site.ts'
 
 const all = () => true

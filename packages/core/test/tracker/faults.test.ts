@@ -1,11 +1,11 @@
 import { ClusterError, isAllocatedTo, type PinInfo, pinOf, TrackerStatus } from '@cluster/interface'
 import { SeededRandom, settle, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { defaultTrackerConfig } from '../../src/storage/tracker/config.ts'
-import { MemoryLedger } from '../../src/storage/tracker/memory-ledger.ts'
-import { cidOf } from '../support/cids.ts'
-import { BatchingIpfs, FakeIpfs } from '../support/fake-ipfs.ts'
-import { type Change, MemoryState } from '../support/memory-state.ts'
+import { defaultTrackerConfig } from '../../../replica/src/tracker/config.ts'
+import { MemoryLedger } from '../../../replica/src/tracker/memory-ledger.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { BatchingIpfs, FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
+import { type Change, MemoryState } from '../../../replica/test/support/memory-state.ts'
 import { type TestTracker, trackerOf } from '../support/tracker.ts'
 
 const CIDS = Array.from({ length: 12 }, (_, i) => cidOf(`cid ${i}`))

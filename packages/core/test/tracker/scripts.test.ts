@@ -1,10 +1,10 @@
 import { ClusterError, pinOf, STATUS_NAMES } from '@cluster/interface'
 import { settle, VirtualClock } from '@cluster/testkit'
 import { expect, test } from 'vitest'
-import { MemoryLedger } from '../../src/storage/tracker/memory-ledger.ts'
-import { cidOf } from '../support/cids.ts'
-import { FakeIpfs } from '../support/fake-ipfs.ts'
-import { MemoryState } from '../support/memory-state.ts'
+import { MemoryLedger } from '../../../replica/src/tracker/memory-ledger.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
+import { MemoryState } from '../../../replica/test/support/memory-state.ts'
 import { type TestTracker, trackerOf } from '../support/tracker.ts'
 
 /**

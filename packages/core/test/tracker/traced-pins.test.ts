@@ -5,10 +5,10 @@ import { silentLogger } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { withTraces } from '../../../consensus-raft/src/log/traces.ts'
-import { TracedPins } from '../../src/storage/tracker/traced-pins.ts'
-import { cidOf } from '../support/cids.ts'
-import { completeFake } from '../support/connector.ts'
-import { FakeIpfs } from '../support/fake-ipfs.ts'
+import { TracedPins } from '../../../replica/src/tracker/traced-pins.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
+import { completeFake } from '../../../replica/test/support/connector.ts'
+import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 
 const trace = (n: number) => `00-${String(n).padStart(32, '0')}-0000000000000001-01`
 

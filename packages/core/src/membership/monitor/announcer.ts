@@ -1,5 +1,5 @@
 import type { Clock, PeerId, PeerSet, Startable, Timer } from '@cluster/interface'
-import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { ConsensusPolicy } from '@cluster/peer-kit'
 import type { PubSubMonitor } from './monitor.ts'
 
 /** After a start, the metrics are repeated at these times, since gossip loses them until the peers are connected. */

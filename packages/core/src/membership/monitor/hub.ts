@@ -1,6 +1,6 @@
 import { type AbortOptions, type Clock, ClusterError, type PeerId, type PeerSet, type Timer } from '@cluster/interface'
+import type { AgedMetric, MetricTable, MetricWatch } from '@cluster/peer-kit/rpc'
 import { unlessAborted } from '@cluster/runtime'
-import type { AgedMetric, MetricTable, MetricWatch } from '../../common/rpc/metric-table.ts'
 import type { PubSubMonitor } from './monitor.ts'
 
 /**

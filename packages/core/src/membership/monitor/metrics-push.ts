@@ -8,9 +8,9 @@ import {
   type PeerId,
   type Startable,
 } from '@cluster/interface'
+import type { IpfsPort } from '@cluster/peer-kit/ipfs'
+import type { Capacity } from '@cluster/replica'
 import { Loop } from '@cluster/runtime'
-import type { Capacity } from '../../capacity/capacity.ts'
-import type { IpfsPort } from '../../common/ipfs/index.ts'
 import type { AdminStates, LinksReport } from '../peers/index.ts'
 import { encodePing, type OwnIdentity, pingLifetimeMs } from '../peers/index.ts'
 import { USUAL_TTL_MS } from './lifetime.ts'

@@ -10,9 +10,9 @@ import {
   type PeerId,
   type Timer,
 } from '@cluster/interface'
+import type { ConsensusPolicy } from '@cluster/peer-kit'
+import type { AgedMetric, MetricTable } from '@cluster/peer-kit/rpc'
 import { lru } from '@cluster/runtime/lru'
-import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
-import type { AgedMetric, MetricTable } from '../../common/rpc/metric-table.ts'
 import { lifetimeOf, USUAL_TTL_MS } from './lifetime.ts'
 import { bytesOf, type MetricStore } from './metric-store.ts'
 import type { PubSub } from './pubsub.ts'

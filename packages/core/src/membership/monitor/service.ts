@@ -1,5 +1,5 @@
 import type { Alert, Metric, MetricHistory, PeerStatus } from '@cluster/interface'
-import { AlertLog } from '../../common/alert-log.ts'
+import { AlertLog } from '@cluster/peer-kit'
 import { Announcer, type AnnouncerDeps } from './announcer.ts'
 import { MetricHistories } from './history.ts'
 import { MetricHub } from './hub.ts'

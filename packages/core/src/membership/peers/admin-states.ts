@@ -1,6 +1,6 @@
 import { type Clock, errorText, type Logger, type PeerAdminState, type PeerId } from '@cluster/interface'
+import type { ConsensusPolicy } from '@cluster/peer-kit'
 import * as z from 'zod'
-import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
 
 /**
  * - `drain`: the member gets no new pins, and its pins move to other peers.

@@ -13,14 +13,12 @@ import {
   PUBLIC_BACKUPS,
   pinMarks,
 } from '@cluster/interface'
+import type { ConsensusPolicy } from '@cluster/peer-kit'
+import { Cached, ownPin } from '@cluster/peer-kit'
+import type { IpfsPort } from '@cluster/peer-kit/ipfs'
+import type { MemberRecords, MemberRecordsDeps, RecordStore, RemotePeers } from '@cluster/peer-kit/rpc'
+import { memberNodes, type NodeKind, queryNode, wasPrivate } from '@cluster/peer-kit/rpc'
 import { within } from '@cluster/runtime'
-import { Cached } from '../../common/cached.ts'
-import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
-import type { IpfsPort } from '../../common/ipfs/index.ts'
-import { ownPin } from '../../common/own-pins.ts'
-import { memberNodes, type NodeKind, queryNode, wasPrivate } from '../../common/rpc/member-nodes.ts'
-import type { MemberRecords, MemberRecordsDeps, RecordStore } from '../../common/rpc/member-records.ts'
-import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { PeerNames } from './peer-names.ts'
 
 /** What this peer's own node has been so far. It is `new` until the peer has entered a cluster. */

@@ -1,5 +1,5 @@
 import type { Clock, ConsensusSession, Metric, PeerId, PeerSet, PeerStatus, QuorumStatus } from '@cluster/interface'
-import type { ClusterSettings } from '../../common/settings/cluster.ts'
+import type { ClusterSettings } from '@cluster/peer-kit'
 import type { HostInfo } from './deps.ts'
 import { type LinksReport, linksReportOf, UNREACHABLE_MAX } from './links-report.ts'
 import { lastPingAt, pingLifetimeMs } from './liveness.ts'

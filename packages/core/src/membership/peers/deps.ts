@@ -12,9 +12,9 @@ import type {
   PeerId,
   PeerSet,
 } from '@cluster/interface'
-import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
-import type { IpfsPort } from '../../common/ipfs/index.ts'
-import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
+import type { ConsensusPolicy } from '@cluster/peer-kit'
+import type { IpfsPort } from '@cluster/peer-kit/ipfs'
+import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import type { AdminStates } from './admin-states.ts'
 import type { BackupGuard } from './backup-guard.ts'
 import type { OwnIdentity } from './identity.ts'

@@ -1,7 +1,7 @@
 import type { AbortOptions, ConnectGraph, PeerId } from '@cluster/interface'
+import type { PeerLinks } from '@cluster/peer-kit/rpc'
+import { linksOf } from '@cluster/peer-kit/rpc'
 import { callAll, PEER_TIMEOUT_MS, within } from '@cluster/runtime'
-import { linksOf } from '../../common/rpc/fallbacks.ts'
-import type { PeerLinks } from '../../common/rpc/peer-links.ts'
 import type { Link } from './connectivity.ts'
 import type { PeersDeps } from './deps.ts'
 

@@ -8,10 +8,10 @@ import {
   type PeerId,
   type PingValue,
 } from '@cluster/interface'
+import { isIpfsUnreachable } from '@cluster/peer-kit'
+import type { IpfsPort } from '@cluster/peer-kit/ipfs'
+import type { SpaceReport } from '@cluster/replica'
 import { within } from '@cluster/runtime'
-import type { SpaceReport } from '../../capacity/space-report.ts'
-import type { IpfsPort } from '../../common/ipfs/index.ts'
-import { isIpfsUnreachable } from '../../common/ipfs-unreachable.ts'
 import type { LinksReport } from './links-report.ts'
 
 /** This peer's names and addresses, which are included in every status. */

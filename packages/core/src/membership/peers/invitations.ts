@@ -10,12 +10,12 @@ import {
   type PeerId,
   type PeerSet,
 } from '@cluster/interface'
+import type { ConsensusPolicy } from '@cluster/peer-kit'
+import { assertWritable, type WritableDeps } from '@cluster/peer-kit'
+import type { RemotePeers } from '@cluster/peer-kit/rpc'
+import { callOrDefault } from '@cluster/peer-kit/rpc'
 import type { CallerOptions } from '@cluster/rpc'
 import { callAll } from '@cluster/runtime'
-import { assertWritable, type WritableDeps } from '../../common/consensus.ts'
-import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
-import { callOrDefault } from '../../common/rpc/fallbacks.ts'
-import type { RemotePeers } from '../../common/rpc/remote-peers.ts'
 import type { HostInfo } from './deps.ts'
 
 export interface InvitationDeps extends WritableDeps {

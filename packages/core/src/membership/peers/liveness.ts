@@ -1,12 +1,6 @@
-import { type Monitor, millisOf, type PeerId, type PeerSet } from '@cluster/interface'
-import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import { type Monitor, millisOf, type PeerId } from '@cluster/interface'
+import type { ConsensusPolicy, LivenessDeps } from '@cluster/peer-kit'
 import { decodePing } from './identity.ts'
-
-export interface LivenessDeps {
-  readonly self: PeerId
-  readonly peerSet: Pick<PeerSet, 'storagePeers'>
-  readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
-}
 
 /** The TTL of a ping: two ping intervals. */
 export const pingLifetimeMs = (intervalMs: number): number => 2 * intervalMs
@@ -15,12 +9,6 @@ export const pingLifetimeMs = (intervalMs: number): number => 2 * intervalMs
 export function lastPingAt(monitor: Pick<Monitor, 'latestOf'>, peer: PeerId): number | undefined {
   const ping = monitor.latestOf('ping', peer)
   return ping && millisOf(ping.receivedAt)
-}
-
-/** Returns the live members: this peer and those with a valid ping. */
-export const livePeers = ({ peerSet, monitor, self }: LivenessDeps): readonly PeerId[] => {
-  const pinged = new Set(monitor.latest('ping').map(({ peer }) => peer))
-  return peerSet.storagePeers().filter((peer) => peer === self || pinged.has(peer))
 }
 
 /** A task that one peer performs for the whole cluster. */

@@ -1,5 +1,5 @@
 import type { Clock, Logger, Monitor, NamedPeer, PeerId, PeerSet, Startable } from '@cluster/interface'
-import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
+import type { ConsensusPolicy } from '@cluster/peer-kit'
 import type { AdminStates } from './admin-states.ts'
 import { decodePing } from './identity.ts'
 

@@ -1,5 +1,5 @@
 import type { PeerId, PeerState } from '@cluster/interface'
-import type { Capacity } from '../../capacity/capacity.ts'
+import type { Capacity } from '@cluster/replica'
 import type { AdminStates } from './admin-states.ts'
 
 export interface PeerStateDeps {

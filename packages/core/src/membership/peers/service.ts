@@ -11,8 +11,7 @@ import {
   type PeerId,
   type PeerInfo,
 } from '@cluster/interface'
-import { assertWritable } from '../../common/consensus.ts'
-import { logAdminState, logPeerRequest } from '../../common/log-lines.ts'
+import { assertWritable, logAdminState, logPeerRequest } from '@cluster/peer-kit'
 import type { Link } from './connectivity.ts'
 import type { PeersDeps } from './deps.ts'
 import { connectGraph, indirectLinks } from './graph.ts'

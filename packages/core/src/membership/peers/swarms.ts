@@ -1,7 +1,7 @@
 import type { AbortOptions, Clock, Logger, Metric, Monitor, PeerAddresses, PeerId, Startable } from '@cluster/interface'
+import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { withoutLoopback, withPortMapping } from '@cluster/peerstore'
 import { inRotation, Loop, nearestFirst, within } from '@cluster/runtime'
-import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { decodePing } from './identity.ts'
 
 export interface SwarmLinksDeps {

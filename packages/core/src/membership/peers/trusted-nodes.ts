@@ -11,9 +11,9 @@ import type {
   PinsetSync,
   Startable,
 } from '@cluster/interface'
+import type { ConsensusPolicy } from '@cluster/peer-kit'
+import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { Loop, within } from '@cluster/runtime'
-import type { ConsensusPolicy } from '../../common/consensus-policy.ts'
-import type { IpfsPort } from '../../common/ipfs/index.ts'
 import { decodePing } from './identity.ts'
 import type { PeerNames } from './peer-names.ts'
 

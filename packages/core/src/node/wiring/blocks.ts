@@ -1,5 +1,4 @@
-import { BlockReader, BlockSender, BlockStore, VerifiedBlocks } from '../../storage/blocks/index.ts'
-import { Ledger } from '../../storage/tracker/ledger.ts'
+import { BlockReader, BlockSender, BlockStore, Ledger, VerifiedBlocks } from '@cluster/replica'
 import type { PeerPorts } from '../peer-adapters.ts'
 import type { CapacityParts } from './capacity.ts'
 import type { CommonParts } from './common.ts'

@@ -1,8 +1,7 @@
-import { Capacity } from '../../capacity/capacity.ts'
-import type { GuardedIpfs, IpfsRemoval } from '../../common/ipfs/index.ts'
-import { defaultHistorySettings } from '../../common/settings/history.ts'
-import { AutoGc } from '../../replication/retention/index.ts'
-import { Operations } from '../../storage/tracker/operations.ts'
+import { defaultHistorySettings } from '@cluster/peer-kit'
+import type { GuardedIpfs, IpfsRemoval } from '@cluster/peer-kit/ipfs'
+import { Capacity, Operations } from '@cluster/replica'
+import { AutoGc } from '../../holds/index.ts'
 import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
 import type { CommonParts } from './common.ts'
 
@@ -19,7 +18,7 @@ export interface CapacityParts {
   readonly capacity: Capacity
   /** IPFS whose pins stop at the reserve and are traced, and whose failed writes are noticed. */
   readonly guardedIpfs: GuardedIpfs
-  /** Only for the parts that `replication/retention/index.ts` lists. */
+  /** Only for the parts that `holds/index.ts` lists. */
   readonly removal: IpfsRemoval
 }
 

@@ -1,5 +1,5 @@
-import type { GuardedIpfs } from '../../common/ipfs/index.ts'
-import { ReplicaChecker } from '../../storage/blocks/index.ts'
+import type { GuardedIpfs } from '@cluster/peer-kit/ipfs'
+import { ReplicaChecker } from '@cluster/replica'
 import type { PeerPorts } from '../peer-adapters.ts'
 import { type BlockInputs, type BlockParts, wireBlocks } from './blocks.ts'
 import { type TrackerInputs, type TrackerParts, wireTracker } from './tracker.ts'

@@ -1,5 +1,5 @@
 import type { Startable } from '@cluster/interface'
-import type { LocalPeer } from '../../common/rpc/remote-peers.ts'
+import type { LocalPeer } from '@cluster/peer-kit/rpc'
 import { type Cluster, clusterOf } from '../cluster.ts'
 import { localPeerOf } from '../local-peer.ts'
 import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'

@@ -4,8 +4,8 @@ import { settle } from '@cluster/testkit'
 import { CarWriter } from '@ipld/car'
 import { CID } from 'multiformats/cid'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { linkNodes } from '../../../src/services/content/adder/sharding.ts'
-import { addOptions, collect, file, pieces, upload } from '../../support/uploads.ts'
+import { addOptions, collect, file, pieces, upload } from '../../../../replica/test/support/uploads.ts'
+import { linkNodes } from '../../../src/content/adder/sharding.ts'
 import { PEERS, World } from '../../support/world.ts'
 
 let world: World

@@ -1,8 +1,8 @@
 import { type AddOptions, ClusterError } from '@cluster/interface'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { DagIpfs } from '../../../../replica/test/support/dag-ipfs.ts'
 import { dagOf } from '../../sim/dag.ts'
 import { addDag, UPLOAD_KINDS, type UploadKind } from '../../sim/uploads.ts'
-import { DagIpfs } from '../../support/dag-ipfs.ts'
 import { World } from '../../support/world.ts'
 
 let world: World

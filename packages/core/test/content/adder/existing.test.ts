@@ -9,8 +9,8 @@ import {
   publishedUntil,
 } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
+import { addOptions, collect, file, upload } from '../../../../replica/test/support/uploads.ts'
 import { ALL, account, backupOf, flat, once, ROOT } from '../../accounts/support.ts'
-import { addOptions, collect, file, upload } from '../../support/uploads.ts'
 import { now, pass, run, virtualPeer } from '../../support/virtual-peer.ts'
 
 const HOUR_MS = 3_600_000

@@ -6,7 +6,7 @@ import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { addOptions, pieces } from '../../support/uploads.ts'
+import { addOptions, pieces } from '../../../../replica/test/support/uploads.ts'
 import { World } from '../../support/world.ts'
 
 type Block = { cid: CID; bytes: Uint8Array }

@@ -3,8 +3,8 @@ import { PinType } from '@cluster/interface'
 import { CarWriter } from '@ipld/car'
 import { CID } from 'multiformats/cid'
 import { expect, it } from 'vitest'
-import { partsOf } from '../../../src/common/cluster-dag.ts'
-import { addOptions, collect } from '../../support/uploads.ts'
+import { partsOf } from '../../../../peer-kit/src/cluster-dag.ts'
+import { addOptions, collect } from '../../../../replica/test/support/uploads.ts'
 import { World } from '../../support/world.ts'
 
 it('pins and unpins a cluster DAG with more shards than fit into one node', async () => {

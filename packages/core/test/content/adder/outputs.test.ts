@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { Outputs } from '../../../src/services/content/adder/outputs.ts'
-import { cidOf } from '../../support/cids.ts'
+import { cidOf } from '../../../../replica/test/support/cids.ts'
+import { Outputs } from '../../../src/content/adder/outputs.ts'
 
 it('holds a bounded number of results, keeps their order, and lets keep-alives pass', async () => {
   const outputs = new Outputs({ wrap: false, format: 'unixfs' }, true)

@@ -1,9 +1,9 @@
 import type { AddOptions, AddSource, UploadPart } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { afterEach, describe, expect, it } from 'vitest'
-import { DagIpfs } from '../../support/dag-ipfs.ts'
+import { DagIpfs } from '../../../../replica/test/support/dag-ipfs.ts'
+import { addOptions, collect, file, upload } from '../../../../replica/test/support/uploads.ts'
 import { contentOf, type Dag, dagOf, inMib, MIB } from '../../support/large-dags.ts'
-import { addOptions, collect, file, upload } from '../../support/uploads.ts'
 import { PEERS, World } from '../../support/world.ts'
 
 const [A, B, C] = PEERS

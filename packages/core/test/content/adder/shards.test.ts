@@ -1,8 +1,8 @@
 import { type AddedOutput, type AddOptions, PinType } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { partsOf } from '../../../src/common/cluster-dag.ts'
-import { addOptions, collect, file, pieces, upload } from '../../support/uploads.ts'
+import { partsOf } from '../../../../peer-kit/src/cluster-dag.ts'
+import { addOptions, collect, file, pieces, upload } from '../../../../replica/test/support/uploads.ts'
 import { type Peer, World } from '../../support/world.ts'
 
 let world: World

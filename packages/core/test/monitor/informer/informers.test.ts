@@ -1,9 +1,9 @@
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
+import { FakeIpfs } from '../../../../replica/test/support/fake-ipfs.ts'
 import { DiskInformer } from '../../../src/membership/monitor/informer/disk.ts'
 import { PinQueueInformer } from '../../../src/membership/monitor/informer/pin-queue.ts'
 import { TagsInformer } from '../../../src/membership/monitor/informer/tags.ts'
-import { FakeIpfs } from '../../support/fake-ipfs.ts'
 
 const clock = new VirtualClock()
 const setup = () => ({

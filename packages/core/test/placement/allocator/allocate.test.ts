@@ -1,9 +1,9 @@
 import type { Metric, PeerId } from '@cluster/interface'
 import { SeededRandom, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { type AllocationInput, allocate } from '../../../src/replication/placement/allocator/allocate.ts'
-import { BalancedAllocator } from '../../../src/replication/placement/allocator/balanced.ts'
-import { InFlight } from '../../../src/replication/placement/allocator/in-flight.ts'
+import { type AllocationInput, allocate } from '../../../src/placement/allocator/allocate.ts'
+import { BalancedAllocator } from '../../../src/placement/allocator/balanced.ts'
+import { InFlight } from '../../../src/placement/allocator/in-flight.ts'
 
 const metric = (name: string, peer: PeerId, value: string | number, partitionable = false): Metric => ({
   name,

@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs'
 import { isClusterError, type Metric } from '@cluster/interface'
 import { SeededRandom } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { allocate } from '../../../src/replication/placement/allocator/allocate.ts'
-import { BalancedAllocator } from '../../../src/replication/placement/allocator/balanced.ts'
-import { FailureDomains } from '../../../src/replication/replicas/domains.ts'
+import { FailureDomains } from '../../../src/holdings/domains.ts'
+import { allocate } from '../../../src/placement/allocator/allocate.ts'
+import { BalancedAllocator } from '../../../src/placement/allocator/balanced.ts'
 
 const PAGE = readFileSync(new URL('../../../../../docs/internals/allocation.md', import.meta.url), 'utf8').replaceAll(
   '`',

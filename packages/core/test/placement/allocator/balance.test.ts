@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { Balance, withPeerReplaced } from '../../../src/replication/placement/allocator/balance.ts'
-import { FailureDomains } from '../../../src/replication/replicas/domains.ts'
+import { FailureDomains } from '../../../src/holdings/domains.ts'
+import { Balance, withPeerReplaced } from '../../../src/placement/allocator/balance.ts'
 
 interface Options {
   /** The size of each pin. By default, 1. */

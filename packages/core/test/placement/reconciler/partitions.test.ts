@@ -1,7 +1,7 @@
 import { type PeerId, pinOf } from '@cluster/interface'
 import { afterEach, describe, expect, it } from 'vitest'
+import { cidOf } from '../../../../replica/test/support/cids.ts'
 import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../../../src/membership/peers/index.ts'
-import { cidOf } from '../../support/cids.ts'
 import { PEERS, World } from '../../support/world.ts'
 
 /** In the order of their IDs. */

@@ -2,11 +2,11 @@ import { type PeerId, pinOf } from '@cluster/interface'
 import { casesOf } from '@cluster/testkit'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { DEVIATIONS } from '../../../src/common/rpc/replica-report.ts'
-import { type Desired, type Disposition, plan, urgencyOf } from '../../../src/replication/placement/reconciler/plan.ts'
-import { FailureDomains } from '../../../src/replication/replicas/domains.ts'
-import { mayHold, type ObservedPin, type ReplicaState } from '../../../src/replication/replicas/observed.ts'
-import { cidOf } from '../../support/cids.ts'
+import { DEVIATIONS } from '../../../../peer-kit/src/rpc/replica-report.ts'
+import { cidOf } from '../../../../replica/test/support/cids.ts'
+import { FailureDomains } from '../../../src/holdings/domains.ts'
+import { mayHold, type ObservedPin, type ReplicaState } from '../../../src/holdings/observed.ts'
+import { type Desired, type Disposition, plan, urgencyOf } from '../../../src/placement/reconciler/plan.ts'
 
 const PEERS = ['A', 'B', 'C', 'D', 'E']
 

@@ -1,6 +1,6 @@
 import type { AbortOptions, Informer, Logger, Metric } from '@cluster/interface'
-import { isFull, type Space, type SpaceDeps, spaceOf } from '../../../capacity/space.ts'
-import { isIpfsUnreachable } from '../../../common/ipfs-unreachable.ts'
+import { isIpfsUnreachable } from '@cluster/peer-kit'
+import { isFull, type Space, type SpaceDeps, spaceOf } from '@cluster/replica'
 import type { DiskConfig } from './config.ts'
 import { type InformerDeps, metricOf } from './metric.ts'
 

@@ -1,5 +1,5 @@
-import type { AccountServiceDeps } from '../../../services/accounts/deps.ts'
-import { AccountService } from '../../../services/accounts/index.ts'
+import type { AccountServiceDeps } from '../../../accounts/deps.ts'
+import { AccountService } from '../../../accounts/index.ts'
 import type { MembershipParts } from '../membership.ts'
 import type { ServiceInputs } from './inputs.ts'
 

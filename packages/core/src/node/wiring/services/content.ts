@@ -1,9 +1,9 @@
-import { Reclaimer } from '../../../capacity/reclaimer.ts'
-import { isAnyCollectable } from '../../../replication/retention/index.ts'
-import type { GcDeps } from '../../../services/content/gc.ts'
-import { type AddDeps, collectUnattended, type FilesDeps } from '../../../services/content/index.ts'
-import type { RepoStatDeps } from '../../../services/content/repo-stat.ts'
-import type { VerifyDeps } from '../../../services/content/verify.ts'
+import { Reclaimer } from '@cluster/replica'
+import type { GcDeps } from '../../../content/gc.ts'
+import { type AddDeps, collectUnattended, type FilesDeps } from '../../../content/index.ts'
+import type { RepoStatDeps } from '../../../content/repo-stat.ts'
+import type { VerifyDeps } from '../../../content/verify.ts'
+import { isAnyCollectable } from '../../../holds/index.ts'
 import type { ServiceInputs } from './inputs.ts'
 
 export interface ContentParts {

@@ -1,9 +1,9 @@
 import { parseCid } from '@cluster/interface/forms'
-import type { AddDeps } from '../../../services/content/index.ts'
-import { SiteService } from '../../../services/gateway/sites/service.ts'
-import { BlockSource } from '../../../services/gateway/source.ts'
-import { TakedownService } from '../../../services/gateway/takedowns/service.ts'
-import { RootProvider } from '../../../services/providing/root-provider.ts'
+import { RootProvider } from '@cluster/publishing'
+import type { AddDeps } from '../../../content/index.ts'
+import { SiteService } from '../../../gateway/sites/service.ts'
+import { BlockSource } from '../../../gateway/source.ts'
+import { TakedownService } from '../../../gateway/takedowns/service.ts'
 import type { ServiceInputs } from './inputs.ts'
 
 export interface GatewayParts {

@@ -1,5 +1,5 @@
-import type { UndoDeps } from '../../../storage/history/deps.ts'
-import { HistoryMaintenance } from '../../../storage/history/maintenance.ts'
+import type { UndoDeps } from '@cluster/replica'
+import { HistoryMaintenance } from '@cluster/replica'
 import type { ServiceInputs } from './inputs.ts'
 
 export interface HistoryParts {

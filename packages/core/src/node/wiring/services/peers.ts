@@ -2,7 +2,7 @@ import { MonitorService } from '../../../membership/monitor/index.ts'
 import type { PeersDeps } from '../../../membership/peers/deps.ts'
 import { PeerService } from '../../../membership/peers/index.ts'
 import { skippedTasksOf } from '../../../membership/peers/liveness.ts'
-import { appointeeOf } from '../../../replication/placement/reconciler/coordinator.ts'
+import { appointeeOf } from '../../../placement/reconciler/coordinator.ts'
 import type { ServiceInputs } from './inputs.ts'
 
 export interface PeerParts {

@@ -1,5 +1,5 @@
-import type { BulkDeps } from '../../../services/pins/deps.ts'
-import { PinService, type PinsDeps } from '../../../services/pins/index.ts'
+import type { BulkDeps } from '../../../claims/deps.ts'
+import { PinService, type PinsDeps } from '../../../claims/index.ts'
 import type { ServiceInputs } from './inputs.ts'
 
 export interface PinParts {

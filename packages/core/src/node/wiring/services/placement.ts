@@ -1,5 +1,5 @@
 import type { PeerService } from '../../../membership/peers/index.ts'
-import { Placement } from '../../../replication/placement/index.ts'
+import { Placement } from '../../../placement/index.ts'
 import type { ServiceInputs } from './inputs.ts'
 
 /** Allocates and moves pins. */

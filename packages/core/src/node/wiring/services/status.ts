@@ -1,7 +1,7 @@
-import type { AccountServiceDeps } from '../../../services/accounts/deps.ts'
-import { StatusService } from '../../../services/status/index.ts'
-import type { StatusDeps } from '../../../services/status/service.ts'
-import { SlowPeers } from '../../../services/status/slow-peers.ts'
+import type { AccountServiceDeps } from '../../../accounts/deps.ts'
+import { StatusService } from '../../../status/index.ts'
+import type { StatusDeps } from '../../../status/service.ts'
+import { SlowPeers } from '../../../status/slow-peers.ts'
 import type { ServiceInputs } from './inputs.ts'
 
 export function wireStatus(

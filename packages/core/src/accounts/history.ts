@@ -1,0 +1,238 @@
+/** The history as users see it. Former pins and former requests are stored apart, and are listed together here. */
+
+import { differingOptions, type Former, isListed, scanHistory, targetOf } from '@cluster/accounts'
+import {
+  type AbortOptions,
+  ADMIN_ACCOUNT,
+  type CidText,
+  type HistoryEntry,
+  type HistoryFilter,
+  kindOf,
+  type OperationInfo,
+  type OperationSummary,
+  type Pin,
+  pinOf,
+} from '@cluster/interface'
+import { cidToBytes } from '@cluster/interface/forms'
+import { ownPin, ownPins, withLinkOf } from '@cluster/peer-kit'
+import { differingKeys, isPart, keyOfRecord } from '@cluster/pinset'
+import {
+  completeHistory,
+  formerPin,
+  isStartedBy,
+  type Operation,
+  parseOperation,
+  type StoredEntry,
+} from '@cluster/replica'
+import { yieldToEventLoop } from '@cluster/runtime'
+import { asUndone } from '../claims/index.ts'
+import type { AccountDeps } from './deps.ts'
+import { pinOfRequest } from './shapes.ts'
+import { requestToWrite } from './steps.ts'
+import type { AccountRequests } from './view/requests.ts'
+
+const OPERATIONS_LIMIT = 100
+const NAMES_MAX = 3
+const CHUNK = 500
+
+interface Change {
+  readonly operation: Operation
+  /** For `account`, the pin only has a name to show. */
+  readonly change: HistoryEntry['change'] | 'account'
+  readonly pin: Pin
+  readonly heldUntil: number | undefined
+  /** Whether the pin is as it was before the change, be it through `undo` or otherwise. */
+  isUndone(): Promise<boolean>
+}
+
+const NO_DEADLINE = { heldUntil: undefined } as const
+
+type Filter = HistoryFilter & AbortOptions
+/** Yields the changes that one caller may see, newest first. It applies at least the filter's `operation`. */
+type Source = (filter: Filter) => AsyncIterable<readonly Change[]>
+
+/** The history of administrators: all changes of the pinset and of their versions, and what they did to accounts. */
+export const adminHistory = (deps: AccountDeps): HistoryView => new HistoryView((filter) => allChanges(deps, filter))
+
+/** The history of one account. It does not name users, who may be administrators. */
+export const accountHistory = (requests: AccountRequests): HistoryView =>
+  new HistoryView(async function* ({ operation, cid: _, name: __, ...options }) {
+    const { deps, name: account } = requests
+    await requests.ready(options)
+    await deps.policy.catchUp(options)
+    const { createdAt } = deps.store.account(account)
+    for await (const chunk of scanHistory(deps.store.rows, { account, operation }, options))
+      yield chunk
+        .flatMap(({ former }) => (former.request && former.generation === createdAt ? ofFormer(deps, former) : []))
+        .map((change) => ({ ...change, operation: { ...change.operation, user: '' }, ...NO_DEADLINE }))
+  })
+
+export class HistoryView {
+  readonly #source: Source
+
+  constructor(source: Source) {
+    this.#source = source
+  }
+
+  async *history(filter: Filter = {}): AsyncGenerator<readonly HistoryEntry[]> {
+    const { cid, name } = filter
+    for await (const chunk of this.#source(filter)) {
+      const found: HistoryEntry[] = []
+      for (const each of chunk) {
+        const { change, pin } = each
+        const matches = (cid ?? pin.cid) === pin.cid && (name ?? pin.name) === pin.name
+        if (matches && change !== 'account' && !isTemporary(each))
+          found.push({ ...infoOf(each), ...stateOf(await isUndone(each)), change, pin })
+      }
+      if (found.length > 0) yield found
+    }
+  }
+
+  async operations({
+    limit = OPERATIONS_LIMIT,
+    search,
+    ...options
+  }: { readonly limit?: number | undefined; readonly search?: string | undefined } & AbortOptions = {}): Promise<
+    readonly OperationSummary[]
+  > {
+    const wanted = search ? await this.#search(search, limit, options) : undefined
+    const found = new Map<string, OperationSummary>()
+    const undone = new Map<string, boolean>()
+    for await (const chunk of this.#source(options))
+      for (const change of chunk) {
+        const { id, hasGrace } = change.operation
+        if (wanted?.has(id) === false || (!found.has(id) && found.size >= limit) || isTemporary(change)) continue
+        // An interrupted bulk removal may have unpinned only shards. It must be listed, so that it can be undone.
+        if (hasGrace || !isPart(change.pin)) found.set(id, withChange(found.get(id), change))
+        if (!isPart(change.pin) && undone.get(id) !== false) undone.set(id, await isUndone(change))
+      }
+    return Array.from(found, ([id, summary]) => ({ ...summary, ...stateOf(undone.get(id)) }))
+  }
+
+  /** A summary also counts the pins that do not match, so the operations are selected in a pass of their own. */
+  async #search(text: string, limit: number, options: AbortOptions): Promise<ReadonlySet<string>> {
+    const part = text.toLowerCase()
+    const ids = new Set<string>()
+    for await (const entries of this.history(options))
+      for (const { pin, operation } of entries)
+        if ((pin.cid === text || pin.name.toLowerCase().includes(part)) && ids.add(operation).size >= limit) return ids
+    return ids
+  }
+}
+
+/** The pin that protects an upload until it is a version. It is listed if a user's bulk change has removed it. */
+const isTemporary = ({ pin, operation }: Change): boolean => kindOf(pin) === 'upload' && !operation.hasGrace
+
+/** A share or its stop has changed nothing that an undo would bring back. */
+const isUndone = async (change: Change): Promise<boolean> =>
+  !['share', 'unshare'].includes(change.operation.command) && change.isUndone()
+
+const infoOf = ({ operation: { id, command, user, time }, heldUntil }: Change): OperationInfo => ({
+  operation: id,
+  command,
+  user,
+  time,
+  heldUntil,
+})
+
+const stateOf = (isUndone = false): Pick<OperationInfo, 'isUndone'> => (isUndone ? { isUndone } : {})
+
+function withChange(later: OperationSummary | undefined, earlier: Change): OperationSummary {
+  const { unpinned = 0, overwritten = 0, names = [], heldUntil = earlier.heldUntil } = later ?? {}
+  const change = isPart(earlier.pin) ? undefined : earlier.change
+  const name = earlier.pin.name || earlier.pin.cid
+  const isNew = change !== undefined && !names.includes(name)
+  return {
+    ...later,
+    ...infoOf(earlier),
+    heldUntil,
+    unpinned: unpinned + Number(change === 'unpin'),
+    overwritten: overwritten + Number(change === 'overwrite'),
+    ...(isNew && (names.length < NAMES_MAX ? { names: [name, ...names] } : { hasMoreNames: true })),
+  }
+}
+
+/** Merges the two histories by log index, since the clocks of the peers may contradict the order of the changes. */
+async function* allChanges(deps: AccountDeps, filter: Filter): AsyncGenerator<readonly Change[]> {
+  const { cid, operation, name: _, ...options } = filter
+  await completeHistory(deps, options)
+  const requests = await adminsEntries(deps, operation, options)
+  const key = cid === undefined ? undefined : cidToBytes(cid)
+  const matches = ({ operation: { id }, record }: StoredEntry) =>
+    (operation ?? id) === id && (key === undefined || Buffer.compare(keyOfRecord(record), key) === 0)
+  const chunk: Change[] = []
+  async function* takeRequestsAfter(index: number): AsyncGenerator<readonly Change[]> {
+    for (let last = requests.at(-1); last !== undefined && last.index > index; last = requests.at(-1)) {
+      requests.pop()
+      if (chunk.push(...ofFormer(deps, deps.store.tables.former(last.owner, last.index))) < CHUNK) continue
+      yield chunk.splice(0)
+      await yieldToEventLoop()
+    }
+  }
+  for await (const entries of deps.history.entries({ ...options, isNewestFirst: true })) {
+    for (const entry of entries.filter(matches)) {
+      if ((requests.at(-1)?.index ?? 0) > entry.index) yield* takeRequestsAfter(entry.index)
+      chunk.push(...ofEntry(deps, entry))
+    }
+    yield chunk.splice(0)
+  }
+  yield* takeRequestsAfter(-1)
+  yield chunk
+}
+
+/** The keys of the former requests that administrators see, oldest first. What an account does itself is left out. */
+async function adminsEntries({ store }: AccountDeps, operation: string | undefined, options: AbortOptions) {
+  const keys: { readonly owner: string; readonly index: number }[] = []
+  for await (const chunk of scanHistory(store.rows, { operation }, options))
+    for (const { owner, index, former } of chunk) {
+      const { user = '', hasGrace = false } = parseOperation(former.operation) ?? {}
+      // The user of an access token is `ACCOUNT:ID`, and the cluster's own changes have none.
+      const isByAdmin = hasGrace || (user !== '' && !user.startsWith(`${owner}:`))
+      if (owner === ADMIN_ACCOUNT || isByAdmin || operation !== undefined) keys.push({ owner, index })
+    }
+  return keys.sort((a, b) => a.index - b.index)
+}
+
+/** An entry without an own pin only starts the grace period of a request, which has an entry of its own. */
+const ofEntry = (deps: AccountDeps, entry: StoredEntry): Change[] =>
+  ownPins([formerPin(entry)]).map((pin) => ({
+    ...changeOf(deps, entry, pin, pin.cid),
+    isUndone: () =>
+      ownPin(deps.state, pin.cid).then(
+        (now) => now !== undefined && differingKeys(now, withLinkOf(now, asUndone(pin, now, deps.clock))).length === 0,
+      ),
+  }))
+
+function ofFormer(deps: AccountDeps, former: Former | undefined): Change[] {
+  const operation = former && parseOperation(former.operation)
+  if (former === undefined || operation === undefined) return []
+  if (former.request === undefined)
+    return [
+      {
+        operation,
+        change: 'account',
+        pin: pinOf('', { name: `account ${former.account.name}` }),
+        ...NO_DEADLINE,
+        isUndone: async () => former.change === 'unpin' && deps.store.find(former.account.name) !== undefined,
+      },
+    ]
+  const { change, request } = former
+  const isUndone = async () => {
+    const now = deps.store.tables.request(request.account, request.id)
+    if (now?.status !== 'pinned' || !isListed(now)) return false
+    return change === 'unpin' || differingOptions(now, requestToWrite(deps, request, 'undo')).length === 0
+  }
+  return [{ ...changeOf(deps, { operation, change }, pinOfRequest(request), targetOf(request).cid), isUndone }]
+}
+
+function changeOf(
+  { history }: AccountDeps,
+  { operation, change }: Pick<StoredEntry, 'operation' | 'change'>,
+  pin: Pin,
+  held: CidText,
+): Omit<Change, 'isUndone'> {
+  // The history promises only what no collection can break, on any kind of node.
+  const period = history.gracePeriods.getPinned(held)
+  const isHeld = period?.until && isStartedBy(period, { operation, change })
+  return { operation, change, pin, heldUntil: isHeld ? period.until : undefined }
+}

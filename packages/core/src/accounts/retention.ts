@@ -1,0 +1,113 @@
+/**
+ * The state machine only counts a name's versions. One that has a calendar, or an incomplete version, is therefore stored
+ * with a higher `keep`, and the peers remove what its policy does not keep (docs/reference/retention.md).
+ */
+
+import { ifSameVersions, isHolding, type RequestRecord, type StoredRequest, versionsOf } from '@cluster/accounts'
+import {
+  type AbortOptions,
+  BACKUP_RETENTION,
+  dateOf,
+  isCalendar,
+  isIncompleteVersion,
+  keptTerms,
+  PinKey,
+  parseRetention,
+  pinMarks,
+  type Retention,
+  retentionOf,
+  retentionText,
+  VERSIONS_MAX,
+} from '@cluster/interface'
+import { formatOperation, newOperation } from '@cluster/replica'
+import type { AccountDeps } from './deps.ts'
+
+type Name = Pick<RequestRecord, 'account' | 'name'>
+type Marked = Pick<RequestRecord, 'metadata'>
+
+/** An order that is ahead of the clock by more than this cannot serve as the date. */
+const AHEAD_MAX_MS = 1_000
+
+export const isBackup = (versions: readonly Marked[]): boolean =>
+  versions.some((version) => pinMarks(version).savedFrom !== undefined)
+
+/** The policy of a name with its next version. Throws BAD_REQUEST. */
+export function nextRetention(
+  { store: { tables } }: AccountDeps,
+  next: Name & Marked,
+  asked?: number | string,
+): Retention {
+  if (asked !== undefined) return parseRetention(asked)
+  const versions = versionsOf(tables, next.account, next.name)
+  if (versions.length === 0) return isBackup([next]) ? BACKUP_RETENTION : { last: 1 }
+  const policy = retentionOf(versions)
+  const { keep } = tables.named(next.account, next.name)
+  // The version that raised `keep` may have been removed since, for example by a restore.
+  return isCalendar(policy) || keep === VERSIONS_MAX || keep === versions[0]?.keep
+    ? policy
+    : { last: Math.max(keep, policy.last) }
+}
+
+/**
+ * The `keep` to store for the next version. The state machine must release nothing that the policy keeps. A count gets
+ * the lowest such number, since a quota has room for a version in place of those that the state machine will release.
+ */
+export function storedKeep(policy: Retention, isIncomplete: boolean, others: readonly StoredRequest[]): number {
+  if (isCalendar(policy) || isIncomplete) return VERSIONS_MAX
+  if (policy.last === 1 || !others.some(isIncompleteVersion)) return policy.last
+  const oldest = others.filter((each) => each.status === 'pinned' && !isIncompleteVersion(each))[policy.last - 2]
+  return oldest === undefined ? VERSIONS_MAX : Math.min(others.indexOf(oldest) + 2, VERSIONS_MAX)
+}
+
+/** Gives the next version its `keep` and the marks that only the peer may write. */
+export function withRetention(deps: AccountDeps, next: RequestRecord, policy: Retention): RequestRecord {
+  const { tables } = deps.store
+  const versions = versionsOf(tables, next.account, next.name)
+  const others = versions.filter(({ id }) => id !== next.id)
+  const keep = storedKeep(policy, isIncompleteVersion(next), others)
+  const { [PinKey.retention]: _, [PinKey.dates]: __, ...given }: Record<string, string> = next.metadata
+  const isMarked = keep === VERSIONS_MAX || keep !== policy.last || isBackup([next, ...others])
+  const isAhead = tables.usage(next.account).latest > next.createdAt + AHEAD_MAX_MS
+  const metadata = {
+    ...given,
+    ...(isMarked && { [PinKey.retention]: retentionText(policy) }),
+    ...((isMarked || isAhead) && { [PinKey.dates]: datesOf(next, versions) }),
+  }
+  return { ...next, keep, metadata }
+}
+
+/** Content that returns is still the version of the periods that it was kept for. */
+function datesOf(next: RequestRecord, versions: readonly StoredRequest[]): string {
+  const same = versions.find((version) => version.id === next.id && isHolding(version))
+  if (same === undefined) return `${next.createdAt}`
+  const isUnchanged = same === versions[0]
+  const former = keptTerms(versions).filter(
+    ({ version, order }) => version === same && !(isUnchanged && order === same.createdAt),
+  )
+  return [isUnchanged ? dateOf(same) : next.createdAt, ...former.map(({ order, date }) => `${order}:${date}`)].join(' ')
+}
+
+/**
+ * Removes the versions that the policy does not keep, oldest first. The leader calls this when a version is pinned, and
+ * any peer when it has added one, so that a leader that has failed or runs 1.3.0 only delays it.
+ */
+export async function releaseOutdated(
+  deps: AccountDeps,
+  { account, name }: Name,
+  options: AbortOptions,
+): Promise<void> {
+  const { store, policy } = deps
+  for (let attempt = 0; attempt < VERSIONS_MAX; attempt++) {
+    const named = store.tables.named(account, name)
+    const versions = versionsOf(store.tables, account, name)
+    const retention = retentionOf(versions)
+    if (named.isFrozen || (!isCalendar(retention) && retention.last === versions[0]?.keep)) return
+    const kept = new Set(keptTerms(versions).map(({ version }) => version))
+    const { id } = versions.findLast((version) => !kept.has(version)) ?? {}
+    if (id === undefined) return
+    const operation = formatOperation(newOperation(deps, 'replace'))
+    const seen = { account, name, versions: named.versions }
+    await store.commitAll([ifSameVersions(seen, { type: 'remove', account, id, operation })], options)
+    await policy.catchUp(options)
+  }
+}

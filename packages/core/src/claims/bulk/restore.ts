@@ -1,0 +1,171 @@
+import { accountLines, type BackupLine, parseBackupLine } from '@cluster/accounts'
+import {
+  type AbortOptions,
+  type BackupTrailer,
+  type ChangeOptions,
+  type CidText,
+  ClusterError,
+  type Pin,
+  PinType,
+  type RestoredPin,
+  type RestoreOptions,
+  rulesOf,
+} from '@cluster/interface'
+import { ownPins } from '@cluster/peer-kit'
+import {
+  backupText,
+  type Difference,
+  decodePinRecord,
+  differencesOf,
+  isPart,
+  needsOf,
+  pinsOfBackup,
+  withNeeds,
+} from '@cluster/pinset'
+import { spoolGuard } from '@cluster/replica'
+import type { BulkDeps } from '../deps.ts'
+import type { AccountRestore } from './account-steps.ts'
+import { applyBulkChange } from './apply.ts'
+import { asRestored, stepsKeepingLinks, stepsToRestore } from './former-pin.ts'
+import { addsLink, planLinks, showsUse } from './lost-links.ts'
+import { pinMerger } from './merge.ts'
+import { Plan, type Step } from './plan.ts'
+
+/** Streams a backup of the pinset. The backup includes every write that was acknowledged before this call. */
+export async function* backupOf(deps: BulkDeps, options: AbortOptions = {}): AsyncGenerator<string> {
+  await deps.policy.catchUp(options)
+  const time = new Date(deps.clock.now()).toISOString()
+  const view = await deps.view(options)
+  const facts = { cluster: deps.consensus.status().cluster ?? null, time }
+  yield* backupText(
+    view,
+    facts,
+    options,
+    view.accounts && accountLines(view.accounts, options.signal && { signal: options.signal }),
+  )
+}
+
+/** Restores the pinset from a backup, or merges the backup into it, and reports each difference. */
+export function restorePins(
+  deps: BulkDeps,
+  backup: AsyncIterable<Uint8Array>,
+  options: RestoreOptions & ChangeOptions = {},
+  accounts: AccountRestore,
+): AsyncGenerator<readonly RestoredPin[]> {
+  return applyBulkChange(
+    deps,
+    {
+      command: options.merges ? 'merge' : 'restore',
+      // A merge skips the shards that this cluster has removed, but a new root may share them.
+      mayLackShards: options.merges === true,
+      plan: (plan) => planRestore(deps, { backup, accounts }, plan, options),
+      accounts: accounts.steps,
+    },
+    options,
+  )
+}
+
+async function planRestore(
+  deps: BulkDeps,
+  { backup, accounts }: { backup: AsyncIterable<Uint8Array>; accounts: AccountRestore },
+  plan: Plan,
+  options: RestoreOptions & AbortOptions,
+): Promise<void> {
+  const withFactors = factorsOf(options)
+  await using waiting = await Plan.create(deps.history.stores, spoolGuard(deps.capacity.assertStateRoom))
+  const sort = async (steps: readonly Step[]) => {
+    await waiting.add(steps.filter(addsLink))
+    await plan.add(steps.filter((step) => !addsLink(step)))
+  }
+  await using planner = await accounts.begin({ add: sort }, options)
+  await using removed = options.merges ? await deps.history.stores.temporary() : undefined
+  const merged = removed && (await pinMerger(deps, removed, options))
+  const add = async (steps: readonly Step[]) => sort(merged ? await merged(steps) : steps)
+  const others = {
+    parse: parseBackupLine,
+    take: (lines: readonly BackupLine[]) =>
+      planner.add(lines.map((line) => ('request' in line ? { ...line, request: withFactors(line.request) } : line))),
+  }
+  /** The CIDs of the meta pins in the backup. */
+  const roots = new Set<CidText>()
+  /** Shards and cluster DAG nodes of adds that were still running when the backup was taken. */
+  const unrooted: Pin[] = []
+  let trailer: BackupTrailer | undefined
+  let wasEmpty = true
+  async function* chunks(): AsyncGenerator<readonly Pin[]> {
+    trailer = yield* pinsOfBackup(backup, 'the backup', others)
+  }
+  async function* stored(): AsyncGenerator<readonly Pin[]> {
+    for await (const records of view.records(options.signal && { signal: options.signal })) {
+      const pins = records.map((record) => decodePinRecord(record))
+      wasEmpty &&= !pins.some(showsUse)
+      yield ownPins(pins)
+    }
+  }
+  async function* wanted(): AsyncGenerator<readonly Pin[]> {
+    for await (const chunk of chunks()) {
+      const pins = ownPins(chunk).map(withFactors)
+      for (const { type, cid } of pins) if (type === PinType.meta) roots.add(cid)
+      unrooted.push(...pins.filter(isUnrooted))
+      yield pins
+    }
+  }
+  const view = await deps.view(options)
+  try {
+    for await (const differences of differencesOf(stored(), wanted()))
+      await add(differences.flatMap((difference) => stepsOf(deps, difference, options)))
+    if (view.accounts !== undefined && !options.merges) await planner.end(view.accounts.rows)
+  } finally {
+    await view.close()
+  }
+  await planLinks(deps, plan, { waiting, trailer, wasEmpty, merges: options.merges === true }, options)
+  // When a sharded upload finishes, it pins its root and then marks its other pins as belonging to that root: first the
+  // shards, then the cluster DAG nodes. A backup taken in between contains the root together with an unmarked node.
+  // Such an upload had already stored all its content, so restore its shards and nodes too.
+  const isOfRoot = ({ type, reference }: Pin) => type === PinType.clusterDag && roots.has(reference ?? '')
+  const complete = new Set(unrooted.filter(isOfRoot).flatMap((node) => needsOf(node).adds))
+  for (const part of unrooted) {
+    if (!needsOf(part).adds.some((add) => complete.has(add))) continue
+    const rooted = withNeeds(part, undefined, { isRooted: true, adds: [] })
+    await add(stepsToRestore(rooted, await deps.state.get(part.cid), deps.clock))
+  }
+}
+
+const isUnrooted = (pin: Pin): boolean => isPart(pin) && !needsOf(pin).isRooted
+
+function stepsOf({ clock }: BulkDeps, { stored, wanted }: Difference, options: RestoreOptions): readonly Step[] {
+  if (wanted !== undefined) {
+    if (isUnrooted(wanted)) return []
+    // `planLinks` decides about the link of a missing pin, and a merge changes no pin that exists.
+    if (stored === undefined || options.merges) return stepsToRestore(wanted, stored, clock)
+    return stepsKeepingLinks(wanted, stored, clock, (former) => asRestored(former, stored))
+  }
+  // Shards and cluster DAG nodes are removed together with their root.
+  if (stored === undefined || isPart(stored) || options.merges) return []
+  const { managed } = rulesOf(stored)
+  if (managed) return [{ change: 'keep', pin: stored, what: managed.what }]
+  return [{ change: options.removesOthers ? 'remove' : 'keep', pin: stored, what: '' }]
+}
+
+type Factors = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax'>
+
+/**
+ * Returns a function that overrides a pin's replication factors. If only one factor is given, the other is adjusted to
+ * keep min <= max. Pins with factor -1 are left unchanged, as in `state restore`.
+ */
+function factorsOf({ replicationMin, replicationMax }: RestoreOptions): <T extends Factors>(pin: T) => T {
+  const given = [replicationMin, replicationMax].filter((factor) => factor !== undefined)
+  const isEverywhere = given.includes(-1)
+  const isValid = isEverywhere ? given.every((factor) => factor === -1) : given.every((factor) => factor > 0)
+  if (!isValid || (replicationMin ?? 0) > (replicationMax ?? Number.POSITIVE_INFINITY))
+    throw new ClusterError('BAD_REQUEST', {
+      why: `invalid replication factors ${given.join(' and ')}: use -1, or a minimum of 1 or more that is not above the maximum`,
+    })
+  return (pin) => {
+    if (given.length === 0 || pin.replicationFactorMax < 0) return pin
+    if (isEverywhere) return { ...pin, replicationFactorMin: -1, replicationFactorMax: -1 }
+    const max = replicationMax ?? Math.max(pin.replicationFactorMax, replicationMin ?? 0)
+    const min = replicationMin ?? Math.min(pin.replicationFactorMin, max)
+    return { ...pin, replicationFactorMin: min, replicationFactorMax: max }
+  }
+}

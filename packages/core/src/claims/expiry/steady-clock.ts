@@ -1,0 +1,127 @@
+import type { Clock, Logger, Startable } from '@cluster/interface'
+import { CLOCK_STEP_MS } from '@cluster/peer-kit'
+import { Loop, silentLogger } from '@cluster/runtime'
+
+/**
+ * After a restart, downtime looks the same as a forward jump of the system clock. If the clock is at most this far
+ * ahead of the time that was last saved to disk, it is trusted immediately.
+ */
+const DOWNTIME_MS = 600_000
+/** How long a forward jump of the system clock is ignored, in case the clock gets corrected. */
+const DISTRUST_MS = 3_600_000
+const SAVE_INTERVAL_MS = 60_000
+
+export interface TrustedTime {
+  /** Unix milliseconds. */
+  readonly now: number
+  /**
+   * A forward jump of the system clock that is not trusted yet: its size, and how much longer the peer must run before
+   * it trusts the jump.
+   */
+  readonly doubt?: { readonly aheadMs: number; readonly leftMs: number } | undefined
+}
+
+export interface TrustedTimeStore {
+  /** Returns undefined if nothing was written yet. Throws DATA_DAMAGED. */
+  read(): Promise<TrustedTime | undefined>
+  /** Throws DISK_FAILED. */
+  write(time: TrustedTime): Promise<void>
+}
+
+/**
+ * A clock that follows the system time, but accepts a forward jump only after an hour. Without the delay, a faulty time
+ * server could make pins expire on all peers at once. If a store is given, the delay also applies across restarts. In
+ * that case, call `load` before the first call to `now`, and call `start` to save the time periodically.
+ */
+export class SteadyClock implements Pick<Clock, 'now'>, Startable {
+  readonly #clock: Clock
+  readonly #logger: Logger
+  readonly #distrustMs: number
+  readonly #store: TrustedTimeStore | undefined
+  readonly #saving: Loop
+  /** The last trusted offset of the system clock from the monotonic clock. */
+  #offset: number
+  /** The untrusted offset, and the monotonic time from which it will be trusted. */
+  #doubt: { readonly offset: number; readonly until: number } | undefined
+
+  constructor(clock: Clock, logger: Logger, store?: TrustedTimeStore, distrustMs = DISTRUST_MS) {
+    this.#distrustMs = distrustMs
+    this.#clock = clock
+    this.#logger = logger
+    this.#store = store
+    this.#offset = clock.now() - clock.monotonic()
+    const run = async () => void (await this.#save())
+    this.#saving = new Loop({ name: 'saving the trusted time', intervalMs: SAVE_INTERVAL_MS, clock, logger, run })
+  }
+
+  /** Continues from the time that was trusted when this peer last ran. */
+  async load(): Promise<void> {
+    const last = await this.#store?.read().catch((err: unknown): undefined => {
+      this.#logger.warn('cannot read the last trusted time: using the system clock', { err })
+    })
+    if (last === undefined) return
+    const aheadMs = this.#clock.now() - last.now
+    if (aheadMs <= DOWNTIME_MS) return
+    const monotonic = this.#clock.monotonic()
+    // If this peer was already waiting to accept a clock jump before it restarted, continue that wait instead of
+    // starting over. Otherwise a peer that never stays up for an hour would never accept the new time.
+    const doubt = last.doubt ?? { aheadMs, leftMs: DISTRUST_MS }
+    this.#offset = last.now - monotonic
+    this.#doubt = { offset: this.#offset + doubt.aheadMs, until: monotonic + Math.min(doubt.leftMs, DISTRUST_MS) }
+    this.#logger.warn(
+      `this peer was down, or its clock jumped forward: pins that have expired since ${new Date(last.now).toISOString()} ` +
+        `are kept until it has run for ${Math.ceil(doubt.leftMs / 60_000)} more minutes, in case the clock is wrong`,
+      { aheadMs },
+    )
+  }
+
+  async start(): Promise<void> {
+    if (this.#store !== undefined) await this.#saving.start()
+  }
+
+  async stop(): Promise<void> {
+    await this.#saving.stop()
+    await this.#save().catch((err: unknown) => this.#logger.warn('cannot save the trusted time', { err }))
+  }
+
+  now(): number {
+    const monotonic = this.#clock.monotonic()
+    const offset = this.#clock.now() - monotonic
+    if (this.#doubt !== undefined && monotonic >= this.#doubt.until) {
+      // Trust only the jump whose waiting period has ended. If the clock has jumped again since, that jump gets its own
+      // waiting period.
+      this.#offset = Math.min(offset, this.#doubt.offset)
+      this.#doubt = undefined
+    }
+    const aheadMs = offset - this.#offset
+    if (aheadMs <= CLOCK_STEP_MS) {
+      this.#offset = offset
+      this.#doubt = undefined
+    } else if (this.#doubt === undefined) {
+      this.#doubt = { offset, until: monotonic + this.#distrustMs }
+      this.#logger.warn('the system clock jumped forward: pins that expire as a result are kept for an hour', {
+        aheadMs,
+      })
+    }
+    return monotonic + this.#offset
+  }
+
+  /**
+   * A clock that also ignores a forward jump for `ms` while this peer runs. By then every period of that length that had
+   * begun is over, so that no jump cuts one short.
+   */
+  forPeriodsOf(ms: number): Pick<Clock, 'now'> {
+    const slow = new SteadyClock(this.#clock, silentLogger, undefined, ms)
+    return { now: () => Math.min(this.now(), slow.now()) }
+  }
+
+  async #save(): Promise<void> {
+    if (this.#store === undefined) return
+    const now = this.now()
+    const doubt = this.#doubt && {
+      aheadMs: this.#doubt.offset - this.#offset,
+      leftMs: Math.max(0, this.#doubt.until - this.#clock.monotonic()),
+    }
+    await this.#store.write({ now, doubt })
+  }
+}

@@ -1,0 +1,152 @@
+/** An upload succeeds only if its copies exist (docs/internals/replication.md#when-an-upload-succeeds). */
+
+import {
+  ClusterError,
+  errorText,
+  isAllocatedTo,
+  isClusterError,
+  type PeerId,
+  type Pin,
+  PinType,
+  type Replication,
+  replicationOf,
+} from '@cluster/interface'
+import { livePeers } from '@cluster/peer-kit'
+import type { Receipt } from '@cluster/replica'
+import { awaitPinned } from './await-pinned.ts'
+import type { AddDeps } from './deps.ts'
+import type { Job } from './job.ts'
+
+const FULL = 'it is full'
+/** An account sees the cluster as one peer. */
+const ACCOUNT_FIX = 'keep the original, and ask an administrator to check the peers'
+
+/** Why each peer has no copy. */
+type Causes = Map<PeerId, string>
+
+/** The peers that should hold a pin with factor -1. Strangers come and go, so they are not missed. */
+const allPeers = ({ peerSet, policy }: AddDeps): readonly PeerId[] =>
+  [...peerSet.storagePeers(), ...(policy.sync.offlinePeers?.() ?? [])].filter((peer) => !policy.distrusts(peer))
+
+function verdictOn(deps: AddDeps, minimum: number, holders: readonly PeerId[]): Replication {
+  const peers = new Set([...holders, ...(minimum > 0 ? [] : allPeers(deps))])
+  const stateOf = (peer: PeerId) => (holders.includes(peer) ? 'pinned' : 'queued')
+  return replicationOf(
+    minimum,
+    [...peers].map((peer) => ({ name: peer, state: stateOf(peer), node: deps.peerNames.nodeOf(peer) })),
+  )
+}
+
+const causesOf = ({ failures }: Receipt): Causes =>
+  new Map([...failures].map(([peer, err]) => [peer, isClusterError(err, 'PEER_FULL') ? FULL : errorText(err)]))
+
+/** Call this before the commit, with the peers that have the content or can fetch it. Throws if they are too few. */
+export function assertMinimum(job: Job, minimum: number, peers: readonly PeerId[], receipt: Receipt): void {
+  if (!verdictOn(job.deps, minimum, peers).isStored)
+    throw missedMinimum(job, minimum, peers, causesOf(receipt), 'the upload was not pinned')
+}
+
+export interface Committed {
+  /** The pin that is in effect, whose minimum may be that of an earlier one. */
+  readonly pin: Pin
+  readonly receipt: Receipt
+}
+
+/**
+ * Resolves when the pins of an upload have their copies, which the peers that were not sent the blocks have to fetch.
+ * Throws if one misses its minimum. If factor -1 yields a single copy, returns a message that says why.
+ */
+export async function awaitCopies(job: Job, all: readonly Committed[]): Promise<string | undefined> {
+  let singleCopy: string | undefined
+  // IPFS pins the shards of sharded content, and never its root.
+  for (const committed of all.filter(({ pin }) => pin.type !== PinType.meta)) {
+    await awaitProtected(job, committed)
+    singleCopy ??= await awaitMinimum(job, committed)
+  }
+  return singleCopy
+}
+
+async function awaitMinimum(job: Job, { pin, receipt }: Committed): Promise<string | undefined> {
+  const { deps } = job
+  const minimum = pin.replicationFactorMin
+  // A receiver keeps no copy of a pin that is allocated to other peers.
+  const holders = receipt.receivers.filter((peer) => isAllocatedTo(pin, peer))
+  const isEnough = (more: readonly PeerId[] = []) => verdictOn(deps, minimum, [...holders, ...more]).isStored
+  if (isEnough()) return undefined
+
+  const others = [
+    ...new Set([...pin.allocations, ...(minimum > 0 && pin.allocations.length > 0 ? [] : allPeers(deps))]),
+  ]
+  const causes = causesOf(receipt)
+  for (const peer of others.filter((other) => !holders.includes(other) && !causes.has(other))) {
+    const cause = knownCause(deps, pin, peer)
+    if (cause !== undefined) causes.set(peer, cause)
+  }
+  // A full peer takes no upload, but may have the content from an earlier one.
+  const full = [...causes.keys()].filter((peer) => causes.get(peer) === FULL && isAllocatedTo(pin, peer))
+  const peers = [...full, ...others.filter((peer) => !holders.includes(peer) && !causes.has(peer))]
+  const { pinned, lacking } = await awaitPinned(job, { cid: pin.cid, since: pin.timestamp, peers, full, isEnough })
+  holders.push(...pinned)
+  if (isEnough()) return undefined
+  for (const [peer, status] of lacking) if (!causes.has(peer)) causes.set(peer, status)
+  if (minimum > 0) throw missedMinimum(job, minimum, holders, causes, `${pin.cid} is pinned, but not safe yet`)
+  const then = 'The cluster then makes the other copies. If one copy is enough, use replication factor 1'
+  return `the upload is pinned, but only one copy is confirmed${explain(job, holders, causes, then)}`
+}
+
+/** Why it is of no use to wait for a peer. */
+function knownCause(deps: AddDeps, pin: Pin, peer: PeerId): string | undefined {
+  // A connected peer is asked even if it counts as down: it may have just returned.
+  const mayAnswer = deps.isConnected(peer) || (livePeers(deps).includes(peer) && deps.placement.isUp(peer))
+  if (!mayAnswer) return 'it is down'
+  if (deps.capacity.isFull(peer)) return FULL
+  if (deps.adminStates.has('leave', peer)) return 'it is leaving the cluster'
+  return isAllocatedTo(pin, peer) ? undefined : 'the existing pin of this content is not allocated to it'
+}
+
+/**
+ * Resolves when the blocks that `receivers` have stored are safe from garbage collection. A Go peer may have collected
+ * them at any time, so if no other peer has them, only its IPFS pin proves that they are stored.
+ */
+async function awaitProtected(job: Job, { pin, receipt: { receivers } }: Committed): Promise<void> {
+  const { self, remote } = job.deps
+  const isProtected = () => receivers.some((peer) => peer === self || !remote.isGo(peer))
+  if (isProtected()) return
+  const peers = receivers.filter((peer) => isAllocatedTo(pin, peer))
+  const { pinned, lacking } = await awaitPinned(job, { cid: pin.cid, peers, isEnough: ({ length }) => length > 0 })
+  // A peer that has just started counts as Go until it is identified.
+  if (pinned.length > 0 || peers.length === 0 || isProtected()) return
+  const failures = [...lacking].map(([peer, status]) => `${peer} has not pinned ${pin.cid} (${status})`)
+  throw new ClusterError('IPFS_FAILED', {
+    why: `${failures.join('; ')}. A Go peer does not protect an upload from garbage collection. Keep the original, and run the command again`,
+  })
+}
+
+function missedMinimum(job: Job, minimum: number, holders: readonly PeerId[], causes: Causes, outcome: string) {
+  const { confirmed } = verdictOn(job.deps, minimum, holders)
+  const then = 'Then repeat the upload, or repeat it with a lower minimum replication factor'
+  const why = `${outcome}: it has only ${confirmed} of ${minimum} required copies${explain(job, holders, causes, then)}`
+  return new ClusterError([...causes.values()].includes(FULL) ? 'PEER_FULL' : 'IPFS_FAILED', { why })
+}
+
+/** The end of a message: where the copies are, why the other peers have none, and the fix. */
+function explain({ deps, owner }: Job, holders: readonly PeerId[], causes: Causes, then: string): string {
+  if (owner?.name) return `. Fix: ${ACCOUNT_FIX}`
+  const nameOf = (peer: PeerId) => deps.peerNames.nameOf(peer) || peer
+  const lacking = [...causes].filter(([peer]) => !holders.includes(peer))
+  const isShared = verdictOn(deps, 1, holders).confirmed < holders.length
+  const reasons = [
+    ...lacking.map(([peer, cause]) => `${nameOf(peer)} has none (${cause})`),
+    ...(isShared ? ['peers that share an IPFS node have one copy between them'] : []),
+  ]
+  const fixes = [
+    'keep the original',
+    ...(lacking.some(([, cause]) => cause === FULL) ? ['make room on the full peers'] : []),
+    ...(lacking.some(([, cause]) => cause !== FULL)
+      ? ['start, repair or make room on the peers that lack it, or remove those that are gone with "peers rm"']
+      : []),
+    ...(isShared ? ['give each peer its own IPFS node'] : []),
+  ]
+  const where = holders.length === 0 ? '' : `, on ${holders.map(nameOf).join(', ')}`
+  return `${where}; ${reasons.join('; ')}. Fix: ${fixes.join(', and ')}. ${then}`
+}

@@ -1,0 +1,155 @@
+import { setMaxListeners } from 'node:events'
+import {
+  carOf,
+  dagSizeOf,
+  fileContent,
+  type GetBlock,
+  listingOf,
+  readNode,
+  resolvePath,
+  tarOf,
+} from '@cluster/exporter'
+import {
+  type AbortOptions,
+  type ByteRange,
+  type Clock,
+  ClusterError,
+  type ContentDag,
+  type ContentEntry,
+  type ContentFile,
+  errorText,
+  type FolderOptions,
+  isClusterError,
+  type ReadAhead,
+  type StateReader,
+} from '@cluster/interface'
+import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
+import type { IpfsPort } from '@cluster/peer-kit/ipfs'
+import type { BlockReader, Pulling } from '@cluster/replica'
+import { type Demand, Priority } from '@cluster/runtime/read-budget'
+import type { CID } from 'multiformats/cid'
+
+export interface FilesDeps {
+  readonly reader: Pick<BlockReader, 'open' | 'budget'>
+  /** Not behind the read gate: a pin only tells whom to ask first, and downloads need no quorum. */
+  readonly pinset: Pick<StateReader, 'get'>
+  readonly ipfs: Pick<IpfsPort, 'resolve'>
+  readonly clock: Clock
+}
+
+interface Source extends Pulling {
+  readonly read: (cid: CID, demand: Demand) => Promise<Uint8Array>
+}
+
+/** Returns the file at a path. Throws IPFS_FAILED if the path does not exist or is a directory. */
+export async function fileAt(deps: FilesDeps, path: string, options: AbortOptions = {}): Promise<ContentFile> {
+  const { file } = await dagAt(deps, path, options).catch(asIpfsFailure)
+  if (file === undefined) throw new ClusterError('IPFS_FAILED', { why: `${path} is not a file` })
+  return file
+}
+
+/** `fileAt` and `entriesAt` report a missing path as IPFS_FAILED. */
+function asIpfsFailure(cause: unknown): never {
+  if (!isClusterError(cause, 'PATH_NOT_FOUND')) throw cause
+  throw new ClusterError('IPFS_FAILED', { why: errorText(cause) }, { cause })
+}
+
+export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions = {}): Promise<ContentDag> {
+  try {
+    const { name, blocks, readTarget, readBlock } = await open(deps, path, options)
+    const root = await readTarget()
+    const stream = (write: (get: GetBlock) => AsyncIterable<Uint8Array>, isSkippable = false) =>
+      withPathInErrors(
+        path,
+        download(
+          deps,
+          { read: (cid, demand) => readBlock(cid, demand, isSkippable), pull: readBlock.pull },
+          write,
+          options,
+        ),
+      )
+    const read = (range?: ByteRange) => stream((get) => fileContent(get, root, range))
+    const names = { name, cid: root.cid.toString() }
+    const isFile = root.type === 'file' || root.type === 'symlink'
+    return {
+      ...names,
+      block: root.bytes,
+      size: dagSizeOf(root),
+      file: isFile ? { ...names, size: BigInt(root.size), isFolder: false, read } : undefined,
+      partSizes: root.unixFs?.blockSizes,
+      car: (selection) => stream((get) => carOf(get, root, blocks, selection)),
+      tar: ({ name, paths, skipsUnreadable } = {}) =>
+        stream(
+          (get) => tarOf(get, root, new Date(deps.clock.now()), { name, paths, skipsUnreadable }),
+          skipsUnreadable,
+        ),
+    }
+  } catch (err) {
+    throw failed(path, err)
+  }
+}
+
+/** Runs an export within the peer's budget, and cancels the blocks that it has requested ahead when it ends. */
+async function* download(
+  { reader }: FilesDeps,
+  source: Source,
+  write: (get: GetBlock) => AsyncIterable<Uint8Array>,
+  options: AbortOptions,
+): AsyncIterable<Uint8Array> {
+  const control = new AbortController()
+  const signal = AbortSignal.any([control.signal, ...(options.signal ? [options.signal] : [])])
+  setMaxListeners(0, signal)
+  try {
+    const read = reader.budget.open((cid, demand) => source.read(parseCid(cid), demand), { signal, pull: source.pull })
+    const get = async (cid: CID) => (isIdentity(cid) ? cid.multihash.digest : read(cid.toString()))
+    const pull: ReadAhead<CID>['pull'] = (cids, request) =>
+      read.readAhead.pull(
+        cids.map(({ bytes }) => cidFromBytes(bytes)),
+        request,
+      )
+    yield* write(Object.assign(get, { readAhead: { ...read.readAhead, pull } }))
+  } finally {
+    control.abort()
+  }
+}
+
+/** Resolves a path. `blocks` are those on the way. */
+async function open({ reader, pinset, ipfs }: FilesDeps, path: string, options: AbortOptions) {
+  const immutable = path.split('/')[1] === 'ipns' ? `/ipfs/${await ipfs.resolve(path, options)}` : path
+  const root = parseCid(immutable.split('/').slice(2).find(Boolean) ?? '')
+  const readBlock = reader.open('network', await pinset.get(root.toString()))
+  const get: GetBlock = (cid) => readBlock(cid, { signal: options.signal, priority: Priority.small })
+  const { cid, name, blocks, isInside } = await resolvePath(get, immutable, options)
+  if (isInside) throw new ClusterError('PATH_NOT_FOUND', { path })
+  return { cid, name, blocks, readTarget: async () => readNode(get, { cid, bytes: await get(cid) }), readBlock }
+}
+
+/** Lists the directory at a path. For a file, the only entry is the file itself. */
+export const entriesAt = (deps: FilesDeps, path: string, options: FolderOptions & AbortOptions = {}) =>
+  withPathInErrors(path, list(deps, path, options))
+
+async function* list(
+  deps: FilesDeps,
+  path: string,
+  { base, ...options }: FolderOptions & AbortOptions,
+): AsyncIterable<readonly ContentEntry[]> {
+  const treeAt = async (at: string) => {
+    const { readBlock, ...found } = await open(deps, at, options).catch(asIpfsFailure)
+    return { ...found, get: (cid: CID) => readBlock(cid, { signal: options.signal }, options.skipsUnreadable) }
+  }
+  yield* listingOf(await treeAt(path), { ...options, base: base === undefined ? undefined : await treeAt(base) })
+}
+
+async function* withPathInErrors<T>(path: string, items: AsyncIterable<T>): AsyncIterable<T> {
+  try {
+    yield* items
+  } catch (err) {
+    throw failed(path, err)
+  }
+}
+
+const failed = (path: string, cause: unknown): unknown =>
+  // The fix for IPFS_NO_PROGRESS is about pins.
+  isClusterError(cause) && cause.code !== 'IPFS_NO_PROGRESS'
+    ? cause
+    : new ClusterError('IPFS_FAILED', { why: `cannot read ${path}: ${errorText(cause)}` }, { cause })

@@ -1,0 +1,98 @@
+import {
+  isAllocatedTo,
+  isEverywhere,
+  type PeerId,
+  type Pin,
+  type Replica,
+  type ReplicaCount,
+  type Replication,
+  replicationOf,
+  rulesOf,
+} from '@cluster/interface'
+import type { ConsensusPolicy } from '@cluster/peer-kit'
+import type { Deviation } from '@cluster/peer-kit/rpc'
+import { cannotStore } from '@cluster/replica'
+
+/**
+ * The state of a pin's replica on one member. `absent`: the member is not allocated and has no replica. `unknown`: the
+ * member or its IPFS node is unreachable, or its report does not cover this pin.
+ */
+export type ReplicaState = 'pinned' | 'absent' | 'unknown' | Deviation
+
+/** A pin and what the members reported about it. */
+export interface ObservedPin {
+  readonly pin: Pin
+  readonly replicas: ReadonlyMap<PeerId, ReplicaState>
+  /** Without a membership: the trusted peers that are offline, and so have no report. */
+  readonly offline?: readonly PeerId[]
+  /** The peers in maintenance whose replica is known to exist. */
+  readonly excused?: readonly PeerId[]
+}
+
+/** Whether IPFS has confirmed a complete replica. */
+export const isConfirmed = (state: ReplicaState | undefined): boolean => state === 'pinned' || state === 'retained'
+
+/** The replica states in which a peer certainly has no content of the pin that another peer could need. */
+const EMPTY: ReadonlySet<ReplicaState> = new Set(['absent', 'fetching', 'stalled', 'failed'])
+
+export const mayHold = (state: ReplicaState | undefined): boolean =>
+  state !== undefined && !EMPTY.has(state) && !cannotStore(state)
+
+/**
+ * Adjusts a pin's replicas for peers of unknown membership. An allocated peer that is offline has no report, but may
+ * still have its replica. And a pin for all peers does not require a replica on those that the cluster does not rely on.
+ */
+export function adjustForUnknownMembers(
+  policy: Pick<ConsensusPolicy, 'membershipOf'>,
+  pin: Pin,
+  replicas: Map<PeerId, ReplicaState>,
+  reports: ReadonlyMap<PeerId, { readonly isReliedOn: boolean }>,
+): void {
+  const isUnknown = (peer: PeerId) => policy.membershipOf(peer) === 'unknown'
+  for (const peer of pin.allocations) if (!replicas.has(peer) && isUnknown(peer)) replicas.set(peer, 'unknown')
+  if (!isEverywhere(pin)) return
+  for (const [peer, state] of replicas)
+    if (!isConfirmed(state) && !reports.get(peer)?.isReliedOn && isUnknown(peer)) replicas.delete(peer)
+}
+
+export function confirmedOf({ replicas }: Pick<ObservedPin, 'replicas'>): number {
+  let confirmed = 0
+  for (const state of replicas.values()) if (isConfirmed(state)) confirmed++
+  return confirmed
+}
+
+const MAY_COMPLETE: ReadonlySet<ReplicaState> = new Set(['unknown', 'unchecked', 'failing', 'fetching', 'stalled'])
+
+/**
+ * Whether an allocated peer other than `except` may still finish fetching the pin. If so, `except` must keep even a
+ * partial copy. That copy may be the only source of some blocks, for example after `pin update`.
+ */
+export const isAwaited = ({ pin, replicas }: ObservedPin, except: PeerId): boolean =>
+  [...replicas].some(([peer, state]) => peer !== except && isAllocatedTo(pin, peer) && MAY_COMPLETE.has(state))
+
+export const minimumOf = (pin: Pin): number => rulesOf(pin).minReplicas ?? pin.replicationFactorMin
+
+/** Judges a pin by the members' reports. The peers in `excused` need no replica while they are unreachable. */
+export function observedReplication(
+  { pin, replicas, offline = [] }: ObservedPin,
+  excused: readonly PeerId[] = [],
+): Replication {
+  const all: Replica[] = []
+  for (const [name, state] of replicas) {
+    if (isConfirmed(state)) all.push({ name, state: 'pinned' })
+    else if (isAllocatedTo(pin, name)) all.push({ name, state: state === 'unknown' ? 'unreachable' : 'queued' })
+  }
+  for (const name of offline) if (isEverywhere(pin) && !replicas.has(name)) all.push({ name, state: 'unreachable' })
+  const expected = all.filter(({ name, state }) => state !== 'unreachable' || !excused.includes(name))
+  const minimum = minimumOf(pin)
+  return replicationOf(minimum > 0 ? Math.max(1, minimum - (all.length - expected.length)) : minimum, expected)
+}
+
+/**
+ * Counts a pin's confirmed and required replicas, which determine whether it is under-replicated or unavailable.
+ * Replicas on peers that are down for maintenance are expected back, so their absence raises no alert.
+ */
+export function countOf(observed: ObservedPin): ReplicaCount {
+  const { confirmed, required } = observedReplication(observed, observed.excused)
+  return { confirmed, required }
+}

@@ -1,0 +1,108 @@
+import {
+  type AbortOptions,
+  type Alert,
+  type Clock,
+  errorText,
+  type PeerId,
+  type PeerStatus,
+  type PeerWork,
+  type ScrubStatus,
+} from '@cluster/interface'
+import type { PeerHealthFacts } from '@cluster/interface/health'
+import type { ConsensusPolicy } from '@cluster/peer-kit'
+import { Cached } from '@cluster/peer-kit'
+import type { IpfsPort } from '@cluster/peer-kit/ipfs'
+import type { Capacity, ControlledTracker } from '@cluster/replica'
+import { type Space, spaceOf } from '@cluster/replica'
+import { within } from '@cluster/runtime'
+import type { HostInfo, OwnIdentity } from '../membership/peers/index.ts'
+
+/** Peers of 1.3.0 refuse an overview with more. */
+const OVERVIEW_ALERTS_MAX = 100
+
+export interface OwnOverviewDeps {
+  readonly self: PeerId
+  readonly version: string
+  readonly policy: Pick<ConsensusPolicy, 'sync'>
+  readonly identity: OwnIdentity
+  readonly tracker: Pick<ControlledTracker, 'work'>
+  readonly ipfs: Pick<IpfsPort, 'repoStat' | 'workingSpace' | 'refusesStrangers'>
+  readonly capacity: Pick<Capacity, 'own'>
+  readonly host: Pick<HostInfo, 'dashboards'>
+  readonly healthFacts?: (() => Promise<Partial<PeerHealthFacts>>) | undefined
+  readonly following?: PeerHealthFacts['following']
+  readonly checker: { readonly scrubStatus: ScrubStatus | undefined; readonly alerts: readonly Alert[] }
+  readonly clock: Clock
+}
+
+/** Timeout for each measurement. It is shorter than the time that other peers wait for the overview. */
+const TIMEOUT_MS = 1_000
+/** Cache TTL for disk usage: measuring a large repository can take seconds of disk I/O. */
+const SPACE_TTL_MS = 60_000
+const WORK_TTL_MS = 1_000
+
+/** Measures what a peer reports about itself. */
+export class OwnOverview {
+  readonly #deps: OwnOverviewDeps
+  readonly #work: Cached<PeerWork>
+  readonly #space: Cached<Space>
+  readonly #alerts: () => readonly Alert[]
+  readonly #refreshFacts: Cached<void>
+  /** The program's latest facts. They stand in for those that take too long. */
+  #facts: Partial<PeerHealthFacts> | undefined
+
+  constructor(deps: OwnOverviewDeps, alerts: () => readonly Alert[]) {
+    const { tracker, ipfs, healthFacts, clock } = deps
+    this.#deps = deps
+    this.#alerts = alerts
+    this.#work = new Cached(clock, WORK_TTL_MS, () => tracker.work())
+    this.#space = new Cached(clock, SPACE_TTL_MS, () => spaceOf({ ipfs }, undefined, {}))
+    this.#refreshFacts = new Cached(clock, 0, async () => {
+      this.#facts = await healthFacts?.()
+    })
+  }
+
+  async measure(status: PeerStatus, options: AbortOptions = {}): Promise<PeerHealthFacts> {
+    const { self, version, identity, policy, clock, capacity, host, checker } = this.#deps
+    const withTimeout = <T>(call: (to: AbortOptions) => Promise<T>) => within(clock, TIMEOUT_MS, options, call)
+    const [ipfsError, measured, work, isLagging] = await Promise.all([
+      withTimeout(() => identity.ipfsIdentity()).then(({ error }) => error, errorText),
+      // Prefer the disk informer's measurement, which accounts for free disk space and decides whether the peer is
+      // full. That measurement does not exist if the informer's metric is `reposize`.
+      capacity.own.space ?? withTimeout(() => this.#space.get()).catch(() => undefined),
+      // This reads the disk, whose failure must not hide the other facts.
+      this.#work.get().catch(() => undefined),
+      status.ready &&
+        !policy.sync.isSynced &&
+        withTimeout((to) => policy.sync.whenSynced(to)).then(
+          () => false,
+          () => true,
+        ),
+      withTimeout(() => this.#refreshFacts.get()).catch(() => undefined),
+    ])
+    options.signal?.throwIfAborted()
+    // If IPFS is unreachable, omit the disk usage; `ipfsError` has the reason.
+    const space = ipfsError === '' ? measured : undefined
+    const scrub = checker.scrubStatus
+    return {
+      peer: self,
+      peername: identity.current.peername,
+      version,
+      error: '',
+      status,
+      ipfsError,
+      work,
+      usedBytes: space?.used,
+      freeBytes: space && (space.free > 0n ? space.free : 0n),
+      dashboards: host.dashboards?.() ?? [],
+      ...(scrub && { scrub }),
+      ...(this.#deps.ipfs.refusesStrangers() && { refusesStrangers: true }),
+      alerts: this.#alerts()
+        .slice(0, OVERVIEW_ALERTS_MAX)
+        .map(({ name, peer, value }) => ({ name, peer, value })),
+      isLagging,
+      following: this.#deps.following,
+      ...this.#facts,
+    }
+  }
+}

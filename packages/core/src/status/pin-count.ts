@@ -1,0 +1,118 @@
+import {
+  type AbortOptions,
+  type Clock,
+  type GlobalPinInfo,
+  isAllocatedTo,
+  isUnderReplicated,
+  type Logger,
+  type Pin,
+  PinType,
+  type ReplicaCount,
+  replicationOf,
+} from '@cluster/interface'
+import { DAG_READ_TIMEOUT_MS, partsOf } from '@cluster/peer-kit'
+import type { IpfsPort } from '@cluster/peer-kit/ipfs'
+import { within } from '@cluster/runtime'
+import { adjustForUnknownMembers, countOf, observedReplication, type ReplicaState } from '../holdings/observed.ts'
+import { stateOfStatus } from '../holdings/report.ts'
+import { needsReplicas } from '../holdings/suspects.ts'
+import type { AdminStates } from '../membership/peers/index.ts'
+import type { HealthMonitor } from './health.ts'
+import { type ReplicationDeps, replicationByStatus } from './replication.ts'
+
+export interface PinCountDeps extends ReplicationDeps {
+  readonly adminStates: AdminStates
+  readonly ipfs: Pick<IpfsPort, 'blockGet'>
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+type Counts = Pick<GlobalPinInfo, 'replicas' | 'replication'>
+
+/** Adds `replicas` and `replication` to a pin's status. Sharded content gets those of its least replicated shard. */
+export async function withReplicas(
+  deps: PinCountDeps,
+  health: HealthMonitor,
+  info: GlobalPinInfo,
+  options: AbortOptions,
+): Promise<GlobalPinInfo> {
+  const pin = await deps.state.get(info.cid)
+  if (pin === undefined || !deps.policy.showsOtherPeers) return info
+  const counts: Counts =
+    pin.type === PinType.meta ? await weakestShard(deps, pin, options) : { replicas: countByStatus(deps, pin, info) }
+  if (needsReplicas(pin)) counts.replication = replicationByStatus(deps, pin, info)
+  if (counts.replicas && isUnderReplicated(counts.replicas) !== health.wasUnderReplicated(info)) health.soon()
+  return { ...info, ...counts }
+}
+
+/** Adds the replica count to the under-replicated pins in a status stream. Healthy pins need no extra work. */
+export async function* withReplicasIfUnder(
+  deps: PinCountDeps,
+  health: HealthMonitor,
+  lists: AsyncIterable<readonly GlobalPinInfo[]>,
+): AsyncIterable<readonly GlobalPinInfo[]> {
+  const counted = async (info: GlobalPinInfo): Promise<GlobalPinInfo> => {
+    const pin = health.wasUnderReplicated(info) ? await deps.state.get(info.cid) : undefined
+    const replicas = pin && countByStatus(deps, pin, info)
+    return replicas && isUnderReplicated(replicas) ? { ...info, replicas } : info
+  }
+  for await (const infos of lists)
+    yield infos.some((info) => health.wasUnderReplicated(info)) ? await Promise.all(infos.map(counted)) : infos
+}
+
+/**
+ * Counts a pin's replicas from its status. The status omits replicas on formerly allocated peers, and peers that a
+ * status filter has excluded. For those, this uses what the members last reported.
+ */
+function countByStatus(deps: PinCountDeps, pin: Pin, { peerMap }: GlobalPinInfo): ReplicaCount {
+  const { peerSet, replicas, adminStates } = deps
+  const stateOf = (peer: string): ReplicaState => {
+    if (replicas.reports.get(peer)?.sharesWith !== undefined) return 'unknown'
+    const status = isAllocatedTo(pin, peer) ? peerMap.get(peer) : undefined
+    const reported = replicas.reports.get(peer)?.stateOf(pin) ?? 'unknown'
+    const state = status === undefined ? reported : stateOfStatus(status)
+    // If the reported replica state is `unknown`, trust the peer's pin status only if that status is `pinned`. A peer
+    // whose IPFS node is down still shows the status of its last pin attempt.
+    return reported === 'unknown' && state !== 'pinned' ? reported : state
+  }
+  const states = new Map(peerSet.storagePeers().map((peer) => [peer, stateOf(peer)]))
+  adjustForUnknownMembers(deps.policy, pin, states, replicas.reports)
+  const offline = deps.policy.sync.offlinePeers?.() ?? []
+  const excused = adminStates.peers('maintenance').filter((peer) => replicas.isExcused(peer, pin))
+  return countOf({ pin, replicas: states, offline, excused })
+}
+
+/**
+ * Returns the replica count of the least replicated shard of the meta pin `meta`. The shards are listed in the cluster
+ * DAG. If no peer has a replica of that DAG, returns the DAG's own count (zero replicas). Returns no counts if this
+ * peer fails to read the DAG from IPFS.
+ */
+async function weakestShard(deps: PinCountDeps, meta: Pin, options: AbortOptions): Promise<Counts> {
+  const { state, replicas, peerNames, clock } = deps
+  using survey = await replicas.survey(options)
+  const weakest = async (cids: readonly string[]): Promise<Counts> => {
+    const pins = (await Promise.all(cids.map((cid) => state.get(cid)))).filter((pin) => pin !== undefined)
+    if (pins.length < cids.length) {
+      const replication = replicationOf(meta.replicationFactorMin, [])
+      return { replicas: { confirmed: 0, required: replication.required }, replication }
+    }
+    const observed = await survey.observe(pins)
+    const [count] = observed.map(countOf).sort(weakestFirst)
+    const [replication] = observed.map((each) => observedReplication(each)).sort(weakestFirst)
+    if (count === undefined || replication === undefined) return {}
+    const unreachable = replication.unreachable.map((peer) => peerNames.nameOf(peer) || peer)
+    return { replicas: count, replication: { ...replication, unreachable } }
+  }
+  const ofDag = await weakest(meta.reference === undefined ? [] : [meta.reference])
+  if (ofDag.replicas?.confirmed === 0) return ofDag
+  try {
+    return await weakest(await within(clock, DAG_READ_TIMEOUT_MS, options, (to) => partsOf(deps, meta, to)))
+  } catch (err) {
+    options.signal?.throwIfAborted()
+    deps.logger.debug('cannot read the cluster DAG to count replicas', { cid: meta.cid, err })
+    return {}
+  }
+}
+
+const weakestFirst = (a: ReplicaCount, b: ReplicaCount): number =>
+  Number(isUnderReplicated(b)) - Number(isUnderReplicated(a)) || a.confirmed - b.confirmed

@@ -1,0 +1,115 @@
+import {
+  type CidText,
+  type Clock,
+  isEverywhere,
+  isUnderReplicated,
+  type PeerId,
+  type PinListOptions,
+  type ReplicaHealth,
+} from '@cluster/interface'
+import { CidSet } from '@cluster/pinset'
+import { type FailureDomains, isPlacedByUser } from '../holdings/domains.ts'
+import { countOf, isConfirmed, type ObservedPin } from '../holdings/observed.ts'
+import type { Survey } from '../holdings/survey.ts'
+import { type NewPins, progressOf } from './new-pins.ts'
+import { countUnfetched, type UnfetchedDeps } from './unfetched.ts'
+
+export type Condition = Exclude<keyof ReplicaHealth, 'unfetched' | 'inProgress' | 'faults'>
+
+export interface TallyDeps extends UnfetchedDeps {
+  readonly newPins: Pick<NewPins, 'youngUntil'>
+  readonly clock: Clock
+}
+
+const NONE: Readonly<Record<Condition, number>> = { underReplicated: 0, unavailable: 0, degraded: 0, misplaced: 0 }
+
+export interface Tally {
+  /** The faults. */
+  readonly counts: ReplicaHealth & Readonly<Record<Condition, number>>
+  /** The lengths of the listings, which include the pins in progress. */
+  readonly listed: ReplicaHealth & Readonly<Record<Condition, number>>
+  /** The under-replicated pins, including those in progress. */
+  readonly cids: CidSet
+  /** The new pins that are still waiting for replicas. */
+  readonly waiting: ReadonlySet<CidText>
+  readonly example: Partial<Record<Condition, CidText>>
+  /** The number of pins that the reconciler should check. */
+  readonly exceptions: number
+  /** Identifies the inputs of this count. */
+  readonly fingerprint: string
+  /** When the next of the new pins stops being young, in monotonic milliseconds. */
+  readonly expiresAt: number
+}
+
+const withUnfetched = (counts: typeof NONE, unfetched: number): Tally['counts'] =>
+  unfetched === 0 ? counts : { ...counts, unfetched }
+
+/** The condition by which a listing is filtered, if any. */
+export function conditionAskedBy(options: PinListOptions): Condition | undefined {
+  if (options.isUnavailable) return 'unavailable'
+  if (options.isDegraded) return 'degraded'
+  if (options.isMisplaced) return 'misplaced'
+  return options.isUnderReplicated ? 'underReplicated' : undefined
+}
+
+/** What is wrong with a pin's replicas (docs/internals/replication.md#health). */
+export function conditionsOf(observed: ObservedPin, domains: FailureDomains): readonly Condition[] {
+  const { pin, replicas, excused = [] } = observed
+  const count = countOf(observed)
+  if (isUnderReplicated(count)) return count.confirmed === 0 ? ['underReplicated', 'unavailable'] : ['underReplicated']
+  if (isEverywhere(pin)) return []
+  const isExcused = (peer: PeerId) =>
+    replicas.get(peer) === 'unknown' && excused.includes(peer) && pin.allocations.includes(peer)
+  const holders = [...replicas.keys()].filter((peer) => isConfirmed(replicas.get(peer)) || isExcused(peer))
+  const max = pin.replicationFactorMax
+  const conditions: Condition[] = holders.length < Math.min(max, domains.poolSize) ? ['degraded'] : []
+  if (!isPlacedByUser(pin) && domains.areConcentrated(domains.trim(holders, Math.max(0, max))))
+    conditions.push('misplaced')
+  return conditions
+}
+
+/**
+ * Counts the pins in each condition from the members' replica reports. A condition of a new pin is no fault if the
+ * replicas that are on their way will end it. Returns `last` if the inputs are unchanged.
+ */
+export async function tallyOf(deps: TallyDeps, survey: Survey, last?: Tally): Promise<Tally> {
+  const now = deps.clock.monotonic()
+  const { fingerprint } = survey
+  if (last?.fingerprint === fingerprint && now < last.expiresAt) return last
+  const [counts, listed] = [{ ...NONE }, { ...NONE }]
+  const unfetched = { faulty: 0, inProgress: 0 }
+  const example: Tally['example'] = {}
+  const [cids, waiting] = [new CidSet(), new Set<CidText>()]
+  const tally = { cids, waiting, example, exceptions: 0, fingerprint, expiresAt: Number.POSITIVE_INFINITY }
+  const judge = (observed: ObservedPin) => conditionsOf(observed, survey.domains)
+  const faultsOf = (observed: ObservedPin, conditions: readonly Condition[]): readonly Condition[] => {
+    const youngUntil = deps.newPins.youngUntil(observed.pin.cid)
+    if (youngUntil === undefined) return conditions
+    const isYoung = now < youngUntil
+    if (isYoung) tally.expiresAt = Math.min(tally.expiresAt, youngUntil)
+    const { faults, isWaiting } = progressOf(observed, judge, isYoung)
+    if (isWaiting) waiting.add(observed.pin.cid)
+    return faults
+  }
+  for await (const chunk of survey.exceptions()) {
+    tally.exceptions += chunk.length
+    const unavailable: Record<keyof typeof unfetched, ObservedPin[]> = { faulty: [], inProgress: [] }
+    for (const observed of chunk) {
+      const conditions = judge(observed)
+      for (const condition of conditions) listed[condition]++
+      if (conditions.includes('underReplicated')) cids.add(observed.pin.cid)
+      const faults = faultsOf(observed, conditions)
+      for (const fault of faults) if (counts[fault]++ === 0) example[fault] = observed.pin.cid
+      if (faults.includes('unavailable')) unavailable.faulty.push(observed)
+      else if (conditions.includes('unavailable')) unavailable.inProgress.push(observed)
+    }
+    unfetched.faulty += await countUnfetched(deps, unavailable.faulty)
+    unfetched.inProgress += await countUnfetched(deps, unavailable.inProgress)
+  }
+  const inProgress = listed.underReplicated - counts.underReplicated
+  return {
+    ...tally,
+    counts: { ...withUnfetched(counts, unfetched.faulty), ...(inProgress > 0 && { inProgress }) },
+    listed: withUnfetched(listed, unfetched.faulty + unfetched.inProgress),
+  }
+}

@@ -1,0 +1,95 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Clock } from '@cluster/interface'
+import { MemoryLogger, VirtualClock } from '@cluster/testkit'
+import { expect, it, onTestFinished } from 'vitest'
+import { SteadyClock, type TrustedTime, type TrustedTimeStore } from '../../src/claims/expiry/steady-clock.ts'
+import { trustedTimeFile } from '../../src/claims/expiry/trusted-time-file.ts'
+
+const MINUTE = 60_000
+const DAY = 1_440 * MINUTE
+
+/** A machine whose wall clock can be set, and whose peer can be restarted. */
+function machine(given?: TrustedTimeStore) {
+  let saved: TrustedTime | undefined
+  const write = async (time: TrustedTime) => {
+    saved = time
+  }
+  const store = given ?? { read: async () => saved, write }
+  const real = new VirtualClock()
+  const wall = { aheadMs: 0 }
+  const logger = new MemoryLogger()
+  const start = async () => {
+    const bootedAt = real.monotonic()
+    const clock: Clock = {
+      now: () => real.now() + wall.aheadMs,
+      monotonic: () => real.monotonic() - bootedAt,
+      schedule: (ms, run) => real.schedule(ms, run),
+    }
+    const steady = new SteadyClock(clock, logger, store)
+    await steady.load()
+    await steady.start()
+    return steady
+  }
+  return { real, wall, start, log: () => logger.lines.map(({ text }) => text).join('\n') }
+}
+
+it('a forward jump stays untrusted across restarts, and is forgotten when the clock is corrected', async () => {
+  const { real, wall, start } = machine()
+  let steady = await start()
+  wall.aheadMs = 400 * DAY
+  for (let restarts = 0; restarts < 2; restarts++) {
+    await real.advance(10 * MINUTE)
+    await steady.stop()
+    steady = await start()
+    expect(steady.now()).toBe(real.now())
+  }
+  wall.aheadMs = 0
+  await real.advance(120 * MINUTE)
+  expect(steady.now()).toBe(real.now())
+})
+
+it('a peer that was down for days logs the wait, and catches up after an hour of total uptime', async () => {
+  const { real, start, log } = machine()
+  await (await start()).stop()
+  await real.advance(3 * DAY)
+  const first = await start()
+  expect(log()).toContain('expired since 2026-01-01T00:00:00.000Z are kept until it has run for 60 more minutes')
+  await real.advance(40 * MINUTE)
+  await first.stop()
+  const second = await start()
+  expect(log()).toContain('20 more minutes')
+  expect(real.now() - second.now()).toBe(3 * DAY)
+  await real.advance(20 * MINUTE)
+  expect(second.now()).toBe(real.now())
+})
+
+it('a further jump starts its own one-hour wait', async () => {
+  const { real, wall, start } = machine()
+  const steady = await start()
+  wall.aheadMs = DAY
+  await real.advance(59 * MINUTE)
+  wall.aheadMs = 400 * DAY
+  await real.advance(10 * MINUTE)
+  expect(steady.now() - real.now()).toBe(DAY)
+})
+
+it('persists the time in a file, tolerates a corrupt file, and trusts a short downtime', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'clock-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  const { real, wall, start, log } = machine(trustedTimeFile(folder))
+  const timeAfterStart = async () => {
+    const steady = await start()
+    await steady.stop()
+    return steady.now()
+  }
+  await timeAfterStart()
+  await real.advance(5 * MINUTE)
+  expect([await timeAfterStart(), log()]).toEqual([real.now(), ''])
+  wall.aheadMs = DAY
+  expect(await timeAfterStart()).toBe(real.now())
+  await writeFile(join(folder, 'clock.json'), '{')
+  expect(await timeAfterStart()).toBe(real.now() + DAY)
+  expect(log()).toContain('cannot read the last trusted time')
+})

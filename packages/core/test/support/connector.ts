@@ -1,8 +1,0 @@
-import type { IpfsConnector } from '@cluster/interface'
-import { type GuardedIpfs, type IpfsRemoval, ipfsPortOf } from '../../src/common/ipfs/index.ts'
-
-/** Completes a fake that has only the methods that its test calls. It counts as guarded, since it has no disk to fill. */
-export const completeFake = (fake: Partial<IpfsConnector> = {}): GuardedIpfs & IpfsRemoval => ({
-  ...ipfsPortOf(fake as IpfsConnector),
-  isSpaceGuarded: true,
-})

@@ -1,0 +1,90 @@
+/**
+ * What the parts of a peer share: the IPFS port, the calls between peers, the consensus policy and the settings.
+ *
+ * @example
+ * ```ts
+ * import { pinOf } from '@cluster/interface'
+ * import { pinnedHere } from '@cluster/peer-kit'
+ *
+ * const pin = { ...pinOf('bafkqabtimvwgy3yk'), replicationFactorMin: 1, replicationFactorMax: 1, allocations: ['a'] }
+ * console.log(pinnedHere(pin, 'a')) // true
+ * console.log(pinnedHere(pin, 'b')) // false
+ * ```
+ */
+
+export { AlertLog } from './alert-log.ts'
+export { Cached, costlyTtl } from './cached.ts'
+export { catchUpBriefly } from './catch-up.ts'
+export { Closest } from './closest.ts'
+export { DAG_READ_TIMEOUT_MS, linksOf, mayBeTopOnly, nodesAmong, partsOf } from './cluster-dag.ts'
+export { isBulkOperation, SINGLE_COMMANDS } from './commands.ts'
+export {
+  assertWritable,
+  missingCapability,
+  type Reads,
+  readModifyWrite,
+  type WritableDeps,
+  type Writes,
+} from './consensus.ts'
+export { type ConsensusPolicy, policyOf } from './consensus-policy.ts'
+export { DUTY_CYCLE, DutyCycle } from './duty-cycle.ts'
+export { ExpiringSet } from './expiring-set.ts'
+export { untilKnown } from './first-sync.ts'
+export { isIpfsUnreachable } from './ipfs-unreachable.ts'
+export { decodableLinks, linkChunks } from './links.ts'
+export { type LivenessDeps, livePeers } from './live-peers.ts'
+export {
+  logAccountChange,
+  logAdminState,
+  logBulkChange,
+  logPeerRequest,
+  logPinned,
+  logPurge,
+  logUnpinned,
+} from './log-lines.ts'
+export {
+  isLasting,
+  laterExpiry,
+  mergedPin,
+  mergedWithOlder,
+  takesFrom,
+  withLinkEndOf,
+  withLinkOf,
+} from './merged-options.ts'
+export { listWithVersions, type NamedPinDeps, showAllNames, showNames } from './named-pins.ts'
+export {
+  alsoRequestedBy,
+  asOwnPin,
+  editingAccountOf,
+  isOnlyRequested,
+  isRequested,
+  type OwnChange,
+  ownChangeOf,
+  ownPin,
+  ownPins,
+  readPin,
+  removablePinOf,
+  requestedError,
+  requestingAccounts,
+  withoutOwnPin,
+} from './own-pins.ts'
+export { pinnedHere } from './pinned-here.ts'
+export { POLL_MAX_MS, POLL_WAIT_MS, PolledTasks, type PollOptions } from './polled-tasks.ts'
+export { keptPublication } from './published.ts'
+export { assertNoRecord } from './record-pins.ts'
+export { RAW, rootOwnersOf } from './root-owners.ts'
+export {
+  type ClusterSettings,
+  defaultClusterSettings,
+  type IntervalKey,
+  IPNS_FOLLOW_INTERVAL_MS,
+  LIVE_SETTINGS,
+  type LiveSettings,
+  type PartSettings,
+  replicationFault,
+  type ScrubSettings,
+  scrubSettingsOf,
+} from './settings/cluster.ts'
+export { defaultHistorySettings, type HistorySettings } from './settings/history.ts'
+export { checkClusterKeys, clusterKeys, clusterSettingsOf } from './settings/section.ts'
+export { CLOCK_STEP_MS, isAhead, isPast, now, plausibleTimes } from './time.ts'

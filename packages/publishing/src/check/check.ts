@@ -1,0 +1,90 @@
+/** The one check of content that is about to become public (docs/reference/gateway.md#what-a-peer-refuses-to-publish). */
+
+import { queryRequests, Tables } from '@cluster/accounts'
+import {
+  type AbortOptions,
+  ADMIN_ACCOUNT,
+  type CidText,
+  type Clock,
+  ClusterError,
+  type ConsensusSession,
+  errorText,
+  type Pin,
+  pinMarks,
+  privacyOf,
+  publishedUntil,
+  type StateReader,
+} from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
+import type { BlockReader } from '@cluster/replica'
+import { within } from '@cluster/runtime'
+import type { Findings } from './scan.ts'
+
+const SCAN_MS = 120_000
+/** The largest page of requests. */
+const REQUESTS_MAX = 1_000
+
+export interface PublishDeps {
+  readonly reader: Pick<BlockReader, 'open'>
+  readonly state: Pick<StateReader, 'get'>
+  readonly consensus: Pick<ConsensusSession, 'accountLog'>
+  readonly clock: Clock
+}
+
+/** A pin or a request. */
+type Content = Pick<Pin, 'cid' | 'name' | 'metadata'>
+
+interface Options extends AbortOptions {
+  /** Who publishes. Default: the administrators. */
+  readonly account?: string
+  /** Otherwise the metadata must allow them. */
+  readonly allowsHidden?: boolean | undefined
+}
+
+/** Whether `save` has stored the CID. An account's marks do not keep another account from publishing. */
+async function isSaved({ consensus }: PublishDeps, text: CidText, options: Options): Promise<boolean> {
+  const { rows } = consensus.accountLog ?? {}
+  if (rows === undefined) return false
+  const { account = ADMIN_ACCOUNT } = options
+  // `save` makes CIDs of version 1 by default, and a gateway serves both versions.
+  const cids = [...new Set([text, parseCid(text).toV1().toString()])]
+  const tables = new Tables(rows)
+  const others = account === ADMIN_ACCOUNT ? cids.flatMap((cid) => tables.needs(cid).map(([name]) => name)) : []
+  const accounts = [...new Set([ADMIN_ACCOUNT, account, ...others])]
+  const { requests } = await queryRequests(rows, accounts, { cids, limit: REQUESTS_MAX }, options)
+  return requests.some((request) => pinMarks(request).savedFrom !== undefined)
+}
+
+async function findingsOf(deps: PublishDeps, content: Content, options: Options): Promise<Findings> {
+  const { cid, name } = content
+  if (privacyOf(name) === 'secret') return { refusal: `is named ${JSON.stringify(name)}, and may hold secrets` }
+  if (pinMarks(content).savedFrom !== undefined || (await isSaved(deps, cid, options)))
+    return { refusal: 'is a backup that "save" has made. Fix: publish only a file or a folder of it, or upload a copy' }
+  // Only peers that publish load the UnixFS library for it.
+  const { scan } = await import('./scan.ts')
+  const read = deps.reader.open('network', await deps.state.get(cid))
+  try {
+    return await within(deps.clock, SCAN_MS, options, (to) => scan((block) => read(block, to), cid))
+  } catch (err) {
+    options.signal?.throwIfAborted()
+    return {
+      refusal: `cannot be checked for private files: ${errorText(err)}. Fix: pin it without publishing, and try again once it is pinned`,
+    }
+  }
+}
+
+/** Throws PUBLISH_REFUSED, HIDDEN_ENTRIES. */
+export async function assertPublishable(deps: PublishDeps, content: Content, options: Options): Promise<void> {
+  const { cid } = content
+  const { refusal, hidden } = await findingsOf(deps, content, options)
+  if (refusal !== undefined)
+    throw new ClusterError('PUBLISH_REFUSED', { why: `nothing was published: ${cid} ${refusal}` })
+  if (hidden !== undefined && !options.allowsHidden && !pinMarks(content).allowsHidden)
+    throw new ClusterError('HIDDEN_ENTRIES', { cid, entries: hidden })
+}
+
+/** Checks a pin or a request that is about to replace `before`, if that starts a link. */
+export async function checkNewLink(deps: PublishDeps, pin: Content, before: Content | undefined, options: Options) {
+  const isLink = (each: Content | undefined) => ((each && publishedUntil(each)) ?? 0) > deps.clock.now()
+  if (isLink(pin) && !isLink(before)) await assertPublishable(deps, pin, options)
+}

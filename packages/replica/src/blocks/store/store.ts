@@ -1,0 +1,402 @@
+import { randomUUID } from 'node:crypto'
+import {
+  type AbortOptions,
+  type Block,
+  type BlockRef,
+  type CidText,
+  ClusterError,
+  type HoldNode,
+  IpfsPinStatus,
+  isClusterError,
+  type PeerId,
+  type ReadAhead,
+  type Startable,
+  type StateChange,
+} from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
+import {
+  BATCH_BLOCKS,
+  BATCH_BYTES,
+  type BatchHeader,
+  type BatchMessage,
+  type BatchSupport,
+  type BeginUpload,
+  type CompleteDags,
+  type EndUpload,
+  SHARED_BYTES,
+  type SmallUpload,
+} from '@cluster/peer-kit/rpc'
+import { Batches, Loop, pause, unlessAborted, untilAborted, within } from '@cluster/runtime'
+import type { CID } from 'multiformats/cid'
+import type { UploadRoom } from '../../capacity/upload-room.ts'
+import { confirms, hadReplica, type Ledger } from '../../tracker/ledger.ts'
+import type { BlockReader } from '../read/reader.ts'
+import type { VerifiedBlocks } from '../verified.ts'
+import { Collections, type RunningCollection } from './collections.ts'
+import { WriteGate } from './gate.ts'
+import { LeaseNodes, type LeaseNodesDeps } from './lease-nodes.ts'
+import { type Lease, Leases, type LeasesDeps, plainTerms } from './leases.ts'
+import { refsOf, StoredCopies } from './stored-copies.ts'
+import { type Batch, fetchBatch, fetchDags, type WriterDeps, writeBatches, writeGroup } from './writer.ts'
+
+/** An upload of more blocks shares its write with no other. */
+const SHARED_BLOCKS = 64
+/** Maximum number of uploads in one write. */
+const SHARED_UPLOADS = 64
+const SWEEP_INTERVAL_MS = 5_000
+/** The uploads that finish within this time share one request to the leader. */
+const CATCH_UP_PAUSE_MS = 250
+/** A collection goes on after this long, since IPFS may need the space that it frees in order to unpin. */
+const UNPIN_WAIT_MS = 10_000
+const RECURSIVE = { maxDepth: -1 }
+
+export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
+  readonly ipfs: WriterDeps['ipfs'] & LeaseNodesDeps['ipfs']
+  readonly ledger: Ledger
+  readonly verified: VerifiedBlocks
+  readonly reader: Pick<BlockReader, 'forPinning'>
+  readonly links: { reaches(peer: PeerId, options: AbortOptions): Promise<boolean> }
+  readonly policy: { catchUp(options: AbortOptions): Promise<void> }
+  readonly capacity: WriterDeps['capacity'] & {
+    readonly uploads: Pick<UploadRoom, 'admit' | 'recovered' | 'end'>
+    readonly sizes: { stored(root: Block): void }
+  }
+  /** Whether this peer is leaving the cluster or has left. It then begins no upload, whose only copy it could end up with. */
+  readonly isLeaving: () => boolean
+}
+
+type WriteOptions = Pick<Batch, 'isHashed'> & AbortOptions
+
+/** The store's part in a garbage collection. Disposing of it lets writes in again. */
+export interface Collection extends RunningCollection {
+  /** Call this once the pinset has caught up. `endsInterrupted` also gives up the uploads that could be resumed. */
+  endDueLeases(options: { readonly endsInterrupted: boolean } & AbortOptions): Promise<void>
+  /**
+   * Call this last before IPFS collects. Writes go on if it collects concurrently. Returns the leased blocks that no pin
+   * protects. Throws GC_MUST_WAIT.
+   */
+  holdWrites(options: AbortOptions): Promise<readonly CidText[]>
+}
+
+/** Stores the blocks of uploads, each batch under a lease (docs/internals/content.md#how-an-upload-travels). */
+export class BlockStore implements Startable {
+  readonly collections: Collections
+  readonly #deps: BlockStoreDeps & { readonly gate: WriteGate; readonly leases: Leases; readonly copies: StoredCopies }
+  readonly #nodes: LeaseNodes
+  /** The small uploads that arrive together, as their sender has grouped them. */
+  readonly #groups = new Batches<Batch, void>(SHARED_UPLOADS, (calls, options) =>
+    writeGroup(this.#deps, calls, options),
+  )
+  readonly #sweeps: Loop
+  readonly #catchUps: Loop
+  #recovery: Promise<void> | undefined
+
+  constructor(deps: BlockStoreDeps) {
+    const { clock, logger } = deps
+    this.#nodes = new LeaseNodes(deps)
+    const gate = new WriteGate(clock)
+    this.collections = new Collections(deps.ipfs)
+    const leases = new Leases({ ...deps, collections: this.collections }, this.#nodes)
+    this.#deps = { ...deps, gate, leases, copies: new StoredCopies({ ...deps, gate }) }
+    const run = async () => {
+      leases.releaseExpired()
+      await this.#recover()
+      return undefined
+    }
+    this.#sweeps = new Loop({ name: 'ending the leases of uploads', intervalMs: SWEEP_INTERVAL_MS, clock, logger, run })
+    this.#catchUps = new Loop({
+      name: 'looking up the pins of uploads',
+      intervalMs: SWEEP_INTERVAL_MS,
+      clock,
+      logger,
+      run: (signal) => this.#catchUp(signal),
+    })
+  }
+
+  /** The leases from before this start are recovered in the background, since that reads the whole ledger. */
+  async start(): Promise<void> {
+    await Promise.all([this.#sweeps.start(), this.#catchUps.start()])
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.#sweeps.stop(), this.#catchUps.stop(), this.#nodes.stop()])
+  }
+
+  /** Call this with each change of the pinset, after the tracker. */
+  apply(changes: readonly StateChange[]): void {
+    this.#deps.leases.apply(changes)
+  }
+
+  /** Returns a `BLOCK_STATE` for each block. */
+  missingBlocks(blocks: readonly BlockRef[], options: AbortOptions = {}): Promise<Uint8Array> {
+    return this.#deps.copies.states(blocks, options)
+  }
+
+  /** Returns whether the sender is to push the blocks, or this peer's IPFS node fetches them from `source`. */
+  async beginUpload({ source, ...terms }: BeginUpload, options: AbortOptions = {}): Promise<BatchSupport> {
+    const { ipfs, links } = this.#deps
+    this.#begin(terms, { isShort: false })
+    return source !== undefined && ipfs.fetchesUploads() && (await links.reaches(source, options)) ? 'fetch' : 'push'
+  }
+
+  /**
+   * Resolves once all blocks of a batch are on disk and leased. A batch without blocks only renews the lease. Throws
+   * CONTENT_NOT_HERE if some are neither sent nor found.
+   */
+  async storeBatch(messages: AsyncIterable<BatchMessage>, options: WriteOptions = {}): Promise<void> {
+    const { leases } = this.#deps
+    const iterator = messages[Symbol.asyncIterator]()
+    const header: BatchMessage['header'] = (await iterator.next()).value?.header
+    if (header === undefined) return refuse('the batch has no header')
+    const lease = leases.running(header.upload)
+    using _ = leases.use(lease)
+    const blocks: Block[] = []
+    let bytes = 0
+    for await (const { block } of { [Symbol.asyncIterator]: () => iterator }) {
+      if (block === undefined) continue
+      if (bytes > BATCH_BYTES || blocks.push(block) > header.blocks.length)
+        refuse(`the batch exceeds ${BATCH_BYTES} bytes, or the ${header.blocks.length} blocks of its header`)
+      bytes += block.data.length
+    }
+    const sent = new Set(blocks.map(({ cid }) => cid))
+    const omitted = header.blocks.filter(({ cid }) => !sent.has(cid))
+    await this.#store({ ...header, lease, blocks, omitted, isHashed: options.isHashed }, options)
+  }
+
+  /** Begins a small upload, and stores all its blocks. Its lease lasts a minute, unless it is renewed. */
+  async storeAll({ upload, blocks }: SmallUpload, options: WriteOptions = {}): Promise<void> {
+    const lease = this.#begin(plainTerms(upload), { isShort: true })
+    await this.#releasingOnError(lease, () =>
+      this.#store({ lease, blocks, omitted: [], isHashed: options.isHashed }, options),
+    )
+  }
+
+  /**
+   * Stores the block stream of a Go peer. A stream names no lease, so it gets an anonymous one, and its last block is
+   * taken for its root.
+   */
+  async storeStream(stream: AsyncIterable<Block>, { signal }: AbortOptions = {}): Promise<void> {
+    const lease = this.#begin(plainTerms(randomUUID()), { isShort: true })
+    const failed = new AbortController()
+    const options = { signal: signal === undefined ? failed.signal : AbortSignal.any([signal, failed.signal]) }
+    await this.#releasingOnError(lease, async () => {
+      let writing = Promise.resolve()
+      // The next batch arrives while this one is written.
+      for await (const blocks of batchesOf(untilAborted(stream, options.signal))) {
+        await writing
+        writing = this.#store({ lease, blocks, omitted: [] }, options)
+        writing.catch((err: unknown) => failed.abort(err))
+        lease.tail = blocks.map(({ cid }) => cid)
+      }
+      await writing
+      if (lease.tail.length === 0) refuse('BlockStream: no blocks to peek in blocks channel')
+    })
+    this.#deps.leases.finish(lease, lease.tail.slice(-1), 'expected')
+    this.#catchUps.trigger()
+  }
+
+  /** Fetches what this peer lacks of the DAGs, and leases them. Returns false if IPFS has not found all blocks. */
+  async completeDags({ upload, roots, bytesMax }: CompleteDags, options: AbortOptions = {}): Promise<boolean> {
+    const { leases, ledger, ipfs } = this.#deps
+    const lease = leases.running(upload)
+    using _ = leases.use(lease)
+    const links: CID[] = []
+    const trustsPins = !(await ipfs.mayHaveLostBlocks())
+    for (const root of roots) {
+      // IPFS would take the corrupt blocks for present.
+      if (await ledger.isDamaged(root)) return false
+      if (trustsPins && confirms(await ledger.get(root), RECURSIVE) && (await this.#isPinned(root, options)))
+        lease.pinnedRoots.push(root)
+      else links.push(parseCid(root))
+    }
+    using members = this.#deps.reader.forPinning(undefined, () => [], options)
+    return (
+      links.length === 0 ||
+      (await fetchDags(this.#deps, lease, { links, bytesMax, members, isMostlyStored: true }, options))
+    )
+  }
+
+  /** Has IPFS fetch the DAGs of several pins as one, and leases them until the result is disposed of. Undefined if that fails. */
+  async fetchDags(
+    roots: readonly CidText[],
+    { members, bytesMax, ...options }: { readonly members: ReadAhead; readonly bytesMax: number } & AbortOptions,
+  ): Promise<Disposable | undefined> {
+    const { leases } = this.#deps
+    using held = new DisposableStack()
+    const lease = held.adopt(leases.begin(plainTerms(randomUUID()), { isShort: true }), (it) => leases.release(it))
+    held.use(leases.use(lease))
+    const fetch = { links: roots.map((root) => parseCid(root)), bytesMax, members }
+    return (await fetchDags(this.#deps, lease, fetch, options)) ? held.move() : undefined
+  }
+
+  /**
+   * Call this after the roots are in the pinset, or without roots if the upload has failed. Returns whether their blocks
+   * have been protected until now. A success also ends the leases of earlier attempts.
+   */
+  async endUpload({ upload, roots, key = '', ageMs = 0 }: EndUpload, options: AbortOptions = {}): Promise<boolean> {
+    const { leases, ledger, clock } = this.#deps
+    const lease = leases.find(upload)
+    if (lease !== undefined) leases.finish(lease, roots, 'reported')
+    const earlier = leases.attemptsUntil(lease?.key || key, lease?.begunAt ?? clock.monotonic() - ageMs)
+    if (roots.length > 0)
+      for (const attempt of earlier) leases.finish(attempt, lease === undefined ? [] : roots, 'reported')
+    this.#catchUps.trigger()
+    for (const root of lease?.pinnedRoots ?? [])
+      if (!hadReplica(await ledger.get(root)) || !(await this.#isPinned(root, options))) return false
+    return lease !== undefined
+  }
+
+  /**
+   * The connector's `onHold`, for the nodes with which it protects blocks during an unpin or a collection. They get a
+   * short lease, which ends with the request if they have no links.
+   */
+  readonly hold = async (nodes: readonly HoldNode[], requestEnded: Promise<void>): Promise<void> => {
+    const { leases, ledger } = this.#deps
+    const lease = leases.begin(plainTerms(randomUUID()), { isShort: true })
+    const use = leases.use(lease)
+    const written = requestEnded.then(() => true)
+    for (const { cid } of nodes) leases.attach(lease, { cid, isPinned: true, written }, [])
+    const roots = nodes.flatMap(({ links }) => links)
+    void written.then(() => {
+      use[Symbol.dispose]()
+      leases.finish(lease, roots, 'reported')
+    })
+    await Promise.all(nodes.map(({ cid }) => ledger.set(cid, { state: 'temporary' })))
+  }
+
+  /**
+   * Whether all uploads that this leaving peer has accepted are in the pinset, or have failed. It gives up the
+   * interrupted ones, which could otherwise go on and commit just before it leaves.
+   */
+  async uploadsFinished({ signal }: AbortOptions): Promise<boolean> {
+    const { leases } = this.#deps
+    await unlessAborted(this.#recover(), signal)
+    leases.releaseInterrupted()
+    leases.releaseExpired()
+    return !leases.mayCommit
+  }
+
+  /** Call this before a collection catches up with the pinset. It waits for the previous one, and blocks nothing. */
+  async beginCollection(starting: AbortOptions): Promise<Collection> {
+    const { leases, gate, ipfs, clock } = this.#deps
+    await unlessAborted(this.#recover(), starting.signal)
+    const held = new DisposableStack()
+    held.defer(() => this.#catchUps.trigger())
+    const { takeNeeded } = held.use(await this.collections.begin(starting))
+    const onCaughtUp = leases.beforeCatchUp()
+    const endDueLeases: Collection['endDueLeases'] = async ({ endsInterrupted, ...options }) => {
+      await onCaughtUp()
+      if (endsInterrupted || ipfs.leaseProtection() === 'none') leases.releaseInterrupted()
+      await within(clock, UNPIN_WAIT_MS, options, () => this.#nodes.whenUnpinned()).catch(() =>
+        options.signal?.throwIfAborted(),
+      )
+    }
+    const holdWrites: Collection['holdWrites'] = async (options) => {
+      if (takeNeeded === undefined) await gate.close(held, options)
+      const { kept } = leases
+      const why =
+        'files are being added on this peer, and its connector can neither unpin nor keep blocks. Try again when the uploads have ended'
+      if (kept.length > 0) ipfs.assertCanKeepBlocks(why)
+      return kept
+    }
+    return { endDueLeases, holdWrites, takeNeeded, [Symbol.dispose]: () => held.dispose() }
+  }
+
+  async #catchUp(signal: AbortSignal): Promise<undefined> {
+    const { leases, policy, clock, logger } = this.#deps
+    if (!leases.awaitsCatchUp) return
+    const onCaughtUp = leases.beforeCatchUp()
+    try {
+      await unlessAborted(policy.catchUp({ signal }), signal)
+      // Such a collection has caught up earlier, and may know nothing of the pins that would end these leases.
+      if (!this.collections.isExclusive) await onCaughtUp()
+    } catch (err) {
+      logger.debug('leases stay until the pinset has caught up', { err })
+    }
+    await pause(clock, CATCH_UP_PAUSE_MS, signal)
+  }
+
+  #begin(terms: BeginUpload, kind: Pick<Lease, 'isShort'>): Lease {
+    if (this.#deps.isLeaving()) refuse('the peer is leaving the cluster and accepts no new content')
+    return this.#deps.leases.begin(terms, kind)
+  }
+
+  async #store(
+    {
+      lease,
+      blocks,
+      omitted,
+      restBytes = 0,
+      fetches,
+      isHashed,
+    }: Omit<Batch, 'bytes'> & Pick<BatchHeader, 'restBytes' | 'fetches'>,
+    options: AbortOptions,
+  ): Promise<void> {
+    const { leases, capacity } = this.#deps
+    const refs = [...refsOf(blocks), ...omitted]
+    const batch = { lease, blocks, omitted, isHashed, bytes: refs.reduce((sum, { size }) => sum + size, 0) }
+    // A shared node lasts as long as the longest of its leases.
+    const isShared = lease.isShort && lease.bytes + batch.bytes <= SHARED_BYTES && refs.length <= SHARED_BLOCKS
+    try {
+      await capacity.uploads.admit({ upload: lease.upload, blocks: refs, restBytes }, options, async () => {
+        if (refs.length === 0) return
+        if (fetches) return fetchBatch(this.#deps, batch, options)
+        await (isShared ? this.#groups.call(batch, options) : writeBatches(this.#deps, [batch], options))
+      })
+    } catch (err) {
+      // This peer is dropped from the upload, and is about to collect garbage, perhaps before the upload has ended.
+      if (isClusterError(err, 'PEER_FULL')) leases.release(lease)
+      throw err
+    }
+    leases.running(lease.upload)
+    for (const last of blocks.slice(-1)) capacity.sizes.stored(last)
+  }
+
+  async #releasingOnError(lease: Lease, work: () => Promise<void>): Promise<void> {
+    using _ = this.#deps.leases.use(lease)
+    try {
+      await work()
+    } catch (err) {
+      this.#deps.leases.release(lease)
+      throw err
+    }
+  }
+
+  /** Resolves when all nodes from before this start have their leases again. */
+  #recover(): Promise<void> {
+    const { leases, ipfs } = this.#deps
+    const recover = async () => {
+      for await (const { cid, links, terms } of this.#nodes.found()) {
+        const lease = leases.recover(cid, terms)
+        this.#deps.capacity.uploads.recovered(lease.upload)
+        const node = { cid, isPinned: ipfs.leaseProtection() === 'pin', written: Promise.resolve(true) }
+        leases.attach(lease, node, ipfs.leaseProtection(lease) === 'pin' ? [] : [cid, ...links])
+      }
+    }
+    this.#recovery ??= recover().catch((err: unknown) => {
+      this.#recovery = undefined
+      throw err
+    })
+    return this.#recovery
+  }
+
+  async #isPinned(cid: CidText, options: AbortOptions): Promise<boolean> {
+    return (await this.#deps.ipfs.pinLsCid({ cid, ...RECURSIVE }, options)) === IpfsPinStatus.recursive
+  }
+}
+
+function refuse(why: string): never {
+  throw new ClusterError('BAD_REQUEST', { why })
+}
+
+async function* batchesOf(stream: AsyncIterable<Block>): AsyncGenerator<readonly Block[]> {
+  const blocks: Block[] = []
+  let bytes = 0
+  for await (const block of stream) {
+    bytes += block.data.length
+    if (blocks.push(block) < BATCH_BLOCKS && bytes < BATCH_BYTES) continue
+    bytes = 0
+    yield blocks.splice(0)
+  }
+  if (blocks.length > 0) yield blocks
+}

@@ -1,0 +1,95 @@
+/**
+ * What one peer stores: its pin tracker, blocks, scrubs, free space and undo history.
+ *
+ * @example
+ * ```ts
+ * import { usableBytesOf } from '@cluster/replica'
+ *
+ * const peers = [100n, 100n, 400n].map((freeBytes) => ({ state: 'active', isReachable: true, isFull: false, freeBytes }))
+ * console.log(usableBytesOf(peers, { replicationFactorMin: 2, replicationFactorMax: 2 })) // 200n
+ * ```
+ */
+
+export { Adoption } from './adoption/adoption.ts'
+export { firstOrphans } from './adoption/first-orphans.ts'
+export { adoptionStore } from './adoption/folder-store.ts'
+export { checkRepository, recordRepository } from './adoption/repository.ts'
+export type { AdoptionStore, Orphans } from './adoption/store.ts'
+export {
+  BlockReader,
+  BlockSender,
+  BlockStore,
+  type Pulling,
+  type Receipt,
+  ReplicaChecker,
+  type ScrubStore,
+  scrubFile,
+  type Transfer,
+  type Vacancies,
+  VerifiedBlocks,
+  type VerifiedStore,
+  verifiedFile,
+} from './blocks/index.ts'
+export { Ballast, type DiskSpace, diskSpaceOf, releaseBallastToOpen } from './capacity/ballast.ts'
+export { Capacity } from './capacity/capacity.ts'
+export { LevelSizeStore } from './capacity/level-size-store.ts'
+export { type PendingCollection, pendingCollectionFile } from './capacity/pending-collection.ts'
+export { Reclaimer } from './capacity/reclaimer.ts'
+export { decodeDagPb, isRaw, isSizedByRoot, sizeFromRoot } from './capacity/root-size.ts'
+export type { SizeStore, StoredSize } from './capacity/size-store.ts'
+export {
+  defaultReserve,
+  isFull,
+  type MeasureSpaceDeps,
+  measureSpace,
+  min,
+  type Space,
+  type SpaceDeps,
+  spaceOf,
+} from './capacity/space.ts'
+export type { SpaceReport } from './capacity/space-report.ts'
+export { FolderDisk, type StateDisk, spoolGuard } from './capacity/state-disk.ts'
+export { usableBytesOf } from './capacity/usable.ts'
+export { type Content, ContentCheck, hasContent } from './history/content-check.ts'
+export type { UndoDeps } from './history/deps.ts'
+export { formerPin, type StoredEntry } from './history/entry.ts'
+export { type GracePeriod, isStartedBy } from './history/grace-periods.ts'
+export { type AutoGcState, History, type HistoryDeps } from './history/history.ts'
+export { HistoryMaintenance } from './history/maintenance.ts'
+export {
+  asOperation,
+  formatOperation,
+  isCommand,
+  newOperation,
+  type Operation,
+  type OperationDeps,
+  parseOperation,
+} from './history/operation.ts'
+export { purgeAll, purgeHere } from './history/purge.ts'
+export { completeHistory, formerPins } from './history/queries.ts'
+export { removedCids } from './history/removed-cids.ts'
+export {
+  type HistoryStores,
+  levelHistoryStores,
+  memoryHistoryStores,
+  plansIn,
+  type TemporaryStore,
+} from './history/stores.ts'
+export { historyPage } from './history/sync.ts'
+export { catchUpIfNew, hasOwnMark, isMarked, type MarkDeps, markedMetadata, type Provenance } from './search/mark.ts'
+export { pathSearch, searchRefusal } from './search/policy.ts'
+export { cannotStore, cannotStoreReason } from './tracker/cannot-store.ts'
+export { defaultTrackerConfig, type TrackerConfig } from './tracker/config.ts'
+export type { ControlledTracker } from './tracker/controlled-tracker.ts'
+export type { PinNeeds, Retention, TrackerDeps, UnpinOptions } from './tracker/deps.ts'
+export { confirms, hadReplica, isDamaged, isPin, Ledger } from './tracker/ledger.ts'
+export type { PinLedger } from './tracker/ledger-store.ts'
+export { LevelLedger } from './tracker/level-ledger.ts'
+export { MemoryLedger } from './tracker/memory-ledger.ts'
+export { NO_ACCOUNT } from './tracker/operation.ts'
+export { Operations } from './tracker/operations.ts'
+export { StatePinTracker } from './tracker/pin-tracker.ts'
+export type { Outcome } from './tracker/run.ts'
+export { trackerConfigOf, trackerSection } from './tracker/section.ts'
+export { encodeHoldings, type MemberHoldings, sourcesOf } from './tracker/sources.ts'
+export { TracedPins } from './tracker/traced-pins.ts'
