@@ -527,24 +527,12 @@ importers:
       '@libp2p/interface':
         specifier: ^3.3.0
         version: 3.3.0
-      abstract-level:
-        specifier: ^3.1.1
-        version: 3.1.1
-      classic-level:
-        specifier: ^3.0.0
-        version: 3.0.0
       ipfs-unixfs:
         specifier: ^13.1.1
         version: 13.1.1
-      memory-level:
-        specifier: ^3.1.0
-        version: 3.1.0
       multiformats:
         specifier: ^14.0.5
         version: 14.0.5
-      yaml:
-        specifier: ^2.9.1
-        version: 2.9.1
       zod:
         specifier: ^4.6.7
         version: 4.6.7
@@ -582,6 +570,9 @@ importers:
       libp2p:
         specifier: 3.3.11
         version: 3.3.11
+      memory-level:
+        specifier: 3.1.0
+        version: 3.1.0
 
   packages/crdt:
     dependencies:
@@ -1136,6 +1127,9 @@ importers:
       '@cluster/accounts':
         specifier: workspace:^
         version: link:../accounts
+      '@cluster/connector-kit':
+        specifier: workspace:^
+        version: link:../connector-kit
       '@cluster/exporter':
         specifier: workspace:^
         version: link:../exporter
@@ -1145,6 +1139,9 @@ importers:
       '@cluster/peer-kit':
         specifier: workspace:^
         version: link:../peer-kit
+      '@cluster/pinset':
+        specifier: workspace:^
+        version: link:../pinset
       '@cluster/replica':
         specifier: workspace:^
         version: link:../replica
@@ -1154,9 +1151,31 @@ importers:
       '@ipld/dag-pb':
         specifier: ^4.2.0
         version: 4.2.0
+      abstract-level:
+        specifier: ^3.1.1
+        version: 3.1.1
+      classic-level:
+        specifier: ^3.0.0
+        version: 3.0.0
       ipfs-unixfs:
         specifier: ^13.1.1
         version: 13.1.1
+      memory-level:
+        specifier: ^3.1.0
+        version: 3.1.0
+      multiformats:
+        specifier: ^14.0.5
+        version: 14.0.5
+      yaml:
+        specifier: ^2.9.1
+        version: 2.9.1
+    devDependencies:
+      '@cluster/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+      '@noble/hashes':
+        specifier: 2.4.0
+        version: 2.4.0
 
   packages/raft:
     dependencies:

@@ -9,6 +9,5 @@
  * ```
  */
 
-export { FILE_DEPTH_MAX, firstPartOf, isBackupChunk } from './check/backups.ts'
 export { assertPublishable, checkNewLink, type PublishDeps } from './check/check.ts'
-export { RootProvider } from './providing/root-provider.ts'
+export { createPublishing, type Publishing, type PublishingDeps } from './publishing.ts'

@@ -1,4 +1,4 @@
-import type { ClusterApi, GatewaySource, PeerStatus } from '@cluster/interface'
+import type { ClusterApi, PeerStatus } from '@cluster/interface'
 import { HANDLER_NAMES } from '@cluster/interface/api'
 import type { Uploads } from '../content/index.ts'
 import { register } from './register.ts'
@@ -17,22 +17,15 @@ type ForPrograms = Pick<
 export interface Cluster extends Omit<ClusterApi, keyof Uploads>, Uploads, ForPrograms {}
 
 export function clusterOf(services: ServiceParts, features: Features, tasks: Pick<Tasks, 'hasStarted'>): Cluster {
-  const { status, blocks, sites, takedowns, accounts } = services
+  const { status, accounts } = services
+  const { sites, takedowns, gatewaySource } = services.publishing
   // The tracker starts first. An unpin that precedes its claim of Go's pins would leave the content in IPFS.
   const peerStatus = (): PeerStatus => (tasks.hasStarted ? status.ofPeer() : { ...status.ofPeer(), ready: false })
-  const gatewaySource: GatewaySource = {
-    // The options are copied, so that no caller can open the records.
-    open: (root, { isLocal = false, budgetBytes, signal } = {}) =>
-      blocks.open(root, { isLocal, budgetBytes, ...(signal && { signal }) }),
-    openPublished: (root, options) => blocks.openPublished(root, options),
-    resolveSite: (address, options) => sites.resolve(address, options),
-    denylist: (options) => takedowns.denylist(options),
-  }
   const names = [...HANDLER_NAMES, ...FOR_PROGRAMS, 'gateway', 'viewOf', 'uploadViewOf'] as const
   return {
     ...register(names, [...features, { peerStatus }]),
     accounts: accounts.api,
-    sites: sites.api,
+    sites,
     takedowns,
     gatewaySource,
     get isDistrusted() {

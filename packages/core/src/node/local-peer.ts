@@ -83,7 +83,7 @@ export const localPeerOf = (deps: LocalPeerDeps, features: Features): LocalPeer 
     recoverAllLocal: (options) => tracker.recoverAll(options),
     pullBlocks,
     blockGet: async (cid, options) => (await pullBlocks({ cids: [cid], bytesMax: 0 }, options))[0] ?? new Uint8Array(),
-    blockOwners: (cid, options) => deps.blocks.ownersOf(cid, options),
+    blockOwners: (cid, options) => deps.publishing.ownersOf(cid, options),
     async storesWhole(cid, options) {
       const pin = await deps.gatedPinset.get(cid)
       return pin !== undefined && hasContentToHandOver({ ipfs, checker, needs }, pin, options)

@@ -1,6 +1,6 @@
 /** The one check of content that is about to become public (docs/reference/gateway.md#what-a-peer-refuses-to-publish). */
 
-import { queryRequests, Tables } from '@cluster/accounts'
+import { Tables } from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
@@ -18,11 +18,10 @@ import {
 import { parseCid } from '@cluster/interface/forms'
 import type { BlockReader } from '@cluster/replica'
 import { within } from '@cluster/runtime'
+import { requestsFor } from '../accounts.ts'
 import type { Findings } from './scan.ts'
 
 const SCAN_MS = 120_000
-/** The largest page of requests. */
-const REQUESTS_MAX = 1_000
 
 export interface PublishDeps {
   readonly reader: Pick<BlockReader, 'open'>
@@ -51,7 +50,7 @@ async function isSaved({ consensus }: PublishDeps, text: CidText, options: Optio
   const tables = new Tables(rows)
   const others = account === ADMIN_ACCOUNT ? cids.flatMap((cid) => tables.needs(cid).map(([name]) => name)) : []
   const accounts = [...new Set([ADMIN_ACCOUNT, account, ...others])]
-  const { requests } = await queryRequests(rows, accounts, { cids, limit: REQUESTS_MAX }, options)
+  const requests = await requestsFor(rows, accounts, cids, options)
   return requests.some((request) => pinMarks(request).savedFrom !== undefined)
 }
 

@@ -72,15 +72,14 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
       storage.ungatedTracker,
       storage.blockStore,
       membership.links,
-      services.provider ?? [],
+      services.publishing.provider ?? [],
       tasks,
     ].flat(),
     streams: [common.changes, services.accounts],
     rest: [
       membership.trustedNodes,
       membership.backupGuard,
-      services.takedowns,
-      services.blocks,
+      services.publishing,
       storage.checker,
       storage.verified,
       replication.replicas.lastConfirmed,
@@ -93,13 +92,12 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
 }
 
 function followPinset(parts: Omit<Parts, 'tasks'>): () => void {
-  const { traced, pinset, capacity, blockStore, ungatedTracker, blocks, provider } = parts
+  const { traced, pinset, capacity, blockStore, ungatedTracker, publishing } = parts
   return pinset.onChange((applied) => {
     traced?.forgetFormer(applied)
     capacity.apply(applied)
-    blocks.apply(applied)
+    publishing.apply(applied)
     ungatedTracker.apply(applied)
     blockStore.apply(applied)
-    provider?.apply(applied)
   })
 }

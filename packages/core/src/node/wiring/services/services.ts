@@ -1,20 +1,22 @@
+import type { Publishing } from '@cluster/publishing'
 import type { AccountService } from '../../../accounts/index.ts'
 import type { Placement } from '../../../placement/index.ts'
 import type { StatusService } from '../../../status/index.ts'
 import { wireAccounts } from './accounts.ts'
 import { type CollectionParts, type ContentParts, wireCollection, wireContent } from './content.ts'
-import { type GatewayParts, wireGateway } from './gateway.ts'
 import { type HistoryParts, wireHistory } from './history.ts'
 import type { ServiceInputs } from './inputs.ts'
 import { type PeerParts, wirePeers } from './peers.ts'
 import { type PinParts, wirePins } from './pins.ts'
 import { wirePlacement } from './placement.ts'
+import { wirePublishing } from './publishing.ts'
 import { wireStatus } from './status.ts'
 
 /** A part that is named `…Deps` holds the dependencies of use cases that are functions. */
-export interface ServiceParts extends PeerParts, HistoryParts, PinParts, GatewayParts, ContentParts, CollectionParts {
+export interface ServiceParts extends PeerParts, HistoryParts, PinParts, ContentParts, CollectionParts {
   readonly placement: Placement
   readonly status: StatusService
+  readonly publishing: Publishing
   readonly accounts: AccountService
 }
 
@@ -26,9 +28,9 @@ export function wireServices(inputs: ServiceInputs): ServiceParts {
   const following = { isInUse: false, failures: [] }
   const status = wireStatus(inputs, { monitoring: members.monitoring, placement, following })
   const { pins, bulkDeps } = wirePins(inputs, { placement, status })
-  const gateway = wireGateway(inputs, { pins, placement })
-  const accounts = wireAccounts(inputs, { placement, status, pins, sites: gateway.sites, following })
   const content = wireContent(inputs, { pins, placement })
+  const publishing = wirePublishing(inputs, content.addDeps)
+  const accounts = wireAccounts(inputs, { placement, status, pins, sites: { of: publishing.sitesOf }, following })
   const collection = wireCollection(inputs, pins)
-  return { ...members, ...history, placement, status, pins, bulkDeps, ...gateway, accounts, ...content, ...collection }
+  return { ...members, ...history, placement, status, pins, bulkDeps, publishing, accounts, ...content, ...collection }
 }

@@ -1,0 +1,38 @@
+import { ADMIN_ACCOUNT } from '@cluster/interface'
+import { createPublishing, type Publishing } from '@cluster/publishing'
+import { AccountStore } from '../../../accounts/index.ts'
+import { type AddDeps, add } from '../../../content/index.ts'
+import type { ServiceInputs } from './inputs.ts'
+
+/** An upload that no quota limits. */
+const UNLIMITED = { name: ADMIN_ACCOUNT, bytesMax: Number.MAX_SAFE_INTEGER, assertFits() {}, onBlock() {} }
+
+/** What this peer serves and announces to the public. */
+export function wirePublishing(inputs: ServiceInputs, addDeps: AddDeps): Publishing {
+  const { self, clock, remote, host, logger, consensus, history, members } = inputs.common
+  const { isRestart, peerSet, gatedPinset, policy, steadyClock, rawIpfs } = inputs.common
+  const { operations, capacity } = inputs.capacity
+  const publishing = createPublishing({
+    self,
+    state: gatedPinset,
+    ipfs: rawIpfs,
+    consensus,
+    policy,
+    isRestart,
+    history,
+    members,
+    accounts: new AccountStore({ consensus, policy, peerSet, capacity }),
+    upload: (files, addOptions, { pin, ...options }) =>
+      Array.fromAsync(add(addDeps, files, addOptions, { ...options, owner: { ...UNLIMITED, pin } })),
+    reader: inputs.storage.reader,
+    domains: () => host.gateway?.().domains ?? [],
+    indexFolder: inputs.ports.blockIndexFolder,
+    remote,
+    clock,
+    steadyClock,
+    logger,
+    gatewayLogger: inputs.ports.logger.child('gateway'),
+  })
+  operations.on('pinned', (cid) => publishing.fetched(cid))
+  return publishing
+}

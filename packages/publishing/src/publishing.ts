@@ -1,0 +1,99 @@
+import type {
+  AbortOptions,
+  CidText,
+  GatewaySource,
+  Logger,
+  SiteApi,
+  Startable,
+  StateChange,
+  TakedownApi,
+} from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
+import type { IpfsPort } from '@cluster/peer-kit/ipfs'
+import type { BlockOwners } from '@cluster/peer-kit/rpc'
+import { BlockSource, type BlockSourceDeps } from './blocks/source.ts'
+import { RootProvider, type RootProviderDeps } from './providing/root-provider.ts'
+import { type SiteDeps, SiteService } from './sites/service.ts'
+import { type TakedownDeps, TakedownService } from './takedowns/service.ts'
+
+/** `state` waits until the peer has caught up. What a gateway reads comes from `consensus.pinset`, which does not. */
+export type PublishingDeps = SiteDeps &
+  Omit<TakedownDeps, 'open' | 'openRecord'> &
+  Omit<BlockSourceDeps, 'readiness' | 'divergence'> &
+  Pick<RootProviderDeps, 'ipfs'> & {
+    readonly ipfs: Pick<IpfsPort, 'announcesRoots'>
+    /** For the block index. */
+    readonly gatewayLogger: Logger
+  }
+
+export interface Publishing {
+  /** What an HTTP gateway serves. */
+  readonly gatewaySource: Required<GatewaySource>
+  /** For administrators, who see and remove the sites of all accounts. */
+  readonly sites: SiteApi
+  /** The sites of one account. The caller checks the scopes. */
+  sitesOf(account: string): Omit<SiteApi, 'grant'>
+  readonly takedowns: TakedownApi
+  /** Announces roots on the IPFS network, if the node leaves that to its peer. Start it once the peer has caught up. */
+  readonly provider: Startable | undefined
+  /** Answers the gateway of another peer. */
+  ownersOf(cid: CidText, options: AbortOptions): Promise<BlockOwners>
+  /** Call this when the pinset has changed. */
+  apply(changes: readonly StateChange[]): void
+  /** Call this when IPFS has finished fetching a pin. */
+  fetched(cid: CidText): void
+  stop(): Promise<void>
+}
+
+/** Builds what a peer serves and announces to the public. It reads nothing before the first request. */
+export function createPublishing(deps: PublishingDeps): Publishing {
+  const { consensus, reader } = deps
+  const blocks = new BlockSource({
+    ...deps,
+    state: consensus.pinset,
+    readiness: consensus.readiness,
+    divergence: () => consensus.divergence(),
+    logger: deps.gatewayLogger,
+  })
+  const sites = new SiteService(deps)
+  const takedowns = new TakedownService({
+    ...deps,
+    open: (cid, options) => blocks.open(cid, options),
+    openRecord: (cid, options) => blocks.open(cid, { ...options, includesRecords: true }),
+  })
+  const provider = deps.ipfs.announcesRoots()
+    ? new RootProvider({
+        ...deps,
+        state: consensus.pinset,
+        isTakenDown: async (cid, signal) => (await takedowns.denylist({ signal })).blocks(`/ipfs/${cid}`),
+        readBlock: async (pin, cid, signal) => reader.open('cluster', pin)(parseCid(cid), { signal }),
+      })
+    : undefined
+  return {
+    gatewaySource: {
+      // The options are copied, so that no caller can open the records.
+      open: (root, { isLocal = false, budgetBytes, signal } = {}) =>
+        blocks.open(root, { isLocal, budgetBytes, ...(signal && { signal }) }),
+      openPublished: (root, options) => blocks.openPublished(root, options),
+      resolveSite: (address, options) => sites.resolve(address, options),
+      denylist: (options) => takedowns.denylist(options),
+    },
+    sites: sites.api,
+    sitesOf: (account) => sites.of(account),
+    takedowns,
+    provider,
+    ownersOf: (cid, options) => blocks.ownersOf(cid, options),
+    apply(changes) {
+      blocks.apply(changes)
+      provider?.apply(changes)
+    },
+    fetched(cid) {
+      blocks.fetched(cid)
+      provider?.consider(cid)
+    },
+    async stop() {
+      await takedowns.stop()
+      await blocks.stop()
+    },
+  }
+}

@@ -1,0 +1,118 @@
+import { IpfsPinStatus, type Pin, PinKey, PinType, pinOf } from '@cluster/interface'
+import { MemoryLogger, VirtualClock } from '@cluster/testkit'
+import * as dagPb from '@ipld/dag-pb'
+import { UnixFS } from 'ipfs-unixfs'
+import { CID } from 'multiformats/cid'
+import { expect, it, onTestFinished } from 'vitest'
+import { RENEW_MS, ROOTS_MAX, RootProvider } from '../src/providing/root-provider.ts'
+
+const CHUNK = 'bafkqabtimvwgy3yk'
+const FILE = dagPb.encode({ Data: new UnixFS({ type: 'file' }).marshal(), Links: [{ Hash: CID.parse(CHUNK) }] })
+const BACKUP = Buffer.from('{"backup":{"format":4,"pins":0,"sha256":"00"}}\n')
+const UPLOAD = { metadata: { [PinKey.uploadFor]: 'site' }, expireAt: 2n * 10n ** 18n }
+
+const own = (cid: string, rest: Partial<Pin> = {}): Pin => ({ ...pinOf(cid), allocations: ['self'], ...rest })
+
+async function started(initial: readonly Pin[] = [], blocks: Record<string, Uint8Array | undefined> = {}) {
+  const pins = new Map(initial.map((pin) => [pin.cid, pin]))
+  const node = { isOnline: true, attempts: 0, missing: new Set<string>(), announced: [] as string[] }
+  const [clock, logger] = [new VirtualClock(), new MemoryLogger()]
+  const provider = new RootProvider({
+    self: 'self',
+    state: {
+      get: async (cid) => pins.get(cid),
+      async *list() {
+        yield [...pins.values()]
+      },
+    },
+    ipfs: {
+      pinLsCid: async ({ cid }) => (node.missing.has(cid) ? IpfsPinStatus.unpinned : IpfsPinStatus.recursive),
+      async provide(cid) {
+        node.attempts++
+        if (!node.isOnline) throw new Error('no DHT node answered')
+        node.announced.push(cid)
+      },
+    },
+    isTakenDown: async () => false,
+    readBlock: async (_, cid) => (cid in blocks ? blocks[cid] : Buffer.from('content')),
+    clock,
+    logger,
+  })
+  onTestFinished(() => provider.stop())
+  await provider.start()
+  await clock.advance(0)
+  const commit = (pin: Pin) => {
+    pins.set(pin.cid, pin)
+    provider.apply([{ type: 'pin', index: 1, pin }])
+    return clock.advance(0)
+  }
+  return { provider, pins, node, clock, logger, commit }
+}
+
+it('announces a root once it is held, renews it, and stops after an unpin', async () => {
+  const { provider, pins, node, clock, commit } = await started()
+  node.missing.add('a')
+  await commit(own('a'))
+  expect(node.announced).toEqual([])
+  node.missing.clear()
+  provider.consider('a')
+  await clock.advance(0)
+  expect(node.announced).toEqual(['a'])
+  await commit(own('a', { name: 'edited' }))
+  await clock.advance(RENEW_MS)
+  pins.clear()
+  await clock.advance(3 * RENEW_MS)
+  expect(node.announced).toEqual(['a', 'a'])
+})
+
+it.each<[string, Partial<Pin>]>([
+  ['a site', { metadata: { [PinKey.record]: 'a', [PinKey.recordKind]: 'site' } }],
+  ['a takedown', { metadata: { [PinKey.record]: 'a' } }],
+  ['a denylist', { metadata: { [PinKey.record]: 'a', [PinKey.recordKind]: 'list' } }],
+  ['a shard', { type: PinType.shard }],
+  ['a cluster DAG', { type: PinType.clusterDag }],
+  ['a temporary upload', UPLOAD],
+  ["another peer's pin", { allocations: ['other'] }],
+  ['what only IPFS pins, such as a lease node', { cid: 'b' }],
+])('does not announce %s', async (_, rest) => {
+  const { provider, node, clock } = await started([own('a', rest), own('b')])
+  provider.consider('a')
+  await clock.advance(0)
+  expect(node.announced).toEqual(['b'])
+})
+
+it.each([
+  ['a small backup', { a: BACKUP }, []],
+  ['a backup in chunks', { a: FILE, [CHUNK]: BACKUP }, []],
+  ['an unreadable file', { a: FILE, [CHUNK]: undefined }, []],
+  ['another file', { a: FILE }, ['a']],
+])('judges %s by its content', async (_, blocks, announced) => {
+  expect((await started([own('a')], blocks)).node.announced).toEqual(announced)
+})
+
+it('announces sharded content, and an upload that has become a version', async () => {
+  const { node, commit } = await started([own('b', UPLOAD)])
+  node.missing.add('a')
+  await commit(own('a', { type: PinType.meta, allocations: ['other'] }))
+  await commit(own('b'))
+  expect(node.announced).toEqual(['a', 'b'])
+})
+
+it('backs off and warns once during an outage, and then announces what is still pinned', async () => {
+  const { pins, node, clock, logger, commit } = await started()
+  node.isOnline = false
+  for (const cid of ['a', 'b']) await commit(own(cid))
+  await clock.advance(3_600_000)
+  expect(node.attempts).toBeLessThan(30)
+  expect(logger.lines).toHaveLength(1)
+  pins.delete('a')
+  node.isOnline = true
+  await clock.advance(600_000)
+  expect(node.announced).toEqual(['b'])
+})
+
+it('renews a limited number of roots, and says so', async () => {
+  const { node, logger } = await started(Array.from({ length: ROOTS_MAX + 1 }, (_, i) => own(`${i}`)))
+  expect(node.announced).toHaveLength(ROOTS_MAX)
+  expect(JSON.stringify(logger.lines)).toContain(`more than ${ROOTS_MAX} pins`)
+})
