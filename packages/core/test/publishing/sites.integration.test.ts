@@ -290,7 +290,7 @@ it('one of several concurrent requests for a host through three peers wins, and 
     'HOST_REFUSED',
     'HOST_REFUSED',
   ])
-  const name = `pin-${claims.findIndex(({ status }) => status === 'fulfilled')}`
+  const name = `pin-${results.findIndex(({ status }) => status === 'fulfilled')}`
   first.ipfs.blocks.set(a, Buffer.from('a'))
   await first.running.cluster.viewOf(ADMIN_ACCOUNT, ALL).requests.set({ cid: a, name })
   await eventually(async () => expect(await third.running.cluster.gatewaySource.resolveSite(BLOG)).toBe(a))
