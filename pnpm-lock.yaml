@@ -527,6 +527,9 @@ importers:
       '@libp2p/interface':
         specifier: ^3.3.0
         version: 3.3.0
+      '@noble/hashes':
+        specifier: ^2.4.0
+        version: 2.4.0
       ipfs-unixfs:
         specifier: ^13.1.1
         version: 13.1.1
@@ -564,9 +567,6 @@ importers:
       '@libp2p/tcp':
         specifier: 11.0.28
         version: 11.0.28
-      '@noble/hashes':
-        specifier: 2.4.0
-        version: 2.4.0
       libp2p:
         specifier: 3.3.11
         version: 3.3.11
@@ -1053,9 +1053,9 @@ importers:
       '@ipld/dag-cbor':
         specifier: ^10.0.2
         version: 10.0.2
-      '@noble/hashes':
-        specifier: ^2.4.0
-        version: 2.4.0
+      '@ipld/dag-pb':
+        specifier: ^4.2.0
+        version: 4.2.0
       multiformats:
         specifier: ^14.0.5
         version: 14.0.5

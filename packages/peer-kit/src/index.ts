@@ -14,8 +14,8 @@
 
 export { AlertLog } from './alert-log.ts'
 export { Cached, costlyTtl } from './cached.ts'
+export { type CannotStore, cannotStore, cannotStoreReason } from './cannot-store.ts'
 export { catchUpBriefly } from './catch-up.ts'
-export { Closest } from './closest.ts'
 export { DAG_READ_TIMEOUT_MS, linksOf, mayBeTopOnly, nodesAmong, partsOf } from './cluster-dag.ts'
 export { isBulkOperation, SINGLE_COMMANDS } from './commands.ts'
 export {
@@ -29,7 +29,6 @@ export {
 export { type ConsensusPolicy, policyOf } from './consensus-policy.ts'
 export { DUTY_CYCLE, DutyCycle } from './duty-cycle.ts'
 export { ExpiringSet } from './expiring-set.ts'
-export { untilKnown } from './first-sync.ts'
 export { isIpfsUnreachable } from './ipfs-unreachable.ts'
 export { decodableLinks, linkChunks } from './links.ts'
 export { type LivenessDeps, livePeers } from './live-peers.ts'
@@ -53,6 +52,16 @@ export {
 } from './merged-options.ts'
 export { listWithVersions, type NamedPinDeps, showAllNames, showNames } from './named-pins.ts'
 export {
+  asOperation,
+  formatOperation,
+  isCommand,
+  newOperation,
+  type Operation,
+  type OperationDeps,
+  operationId,
+  parseOperation,
+} from './operation.ts'
+export {
   alsoRequestedBy,
   asOwnPin,
   editingAccountOf,
@@ -71,8 +80,17 @@ export {
 export { pinnedHere } from './pinned-here.ts'
 export { POLL_MAX_MS, POLL_WAIT_MS, PolledTasks, type PollOptions } from './polled-tasks.ts'
 export { keptPublication } from './published.ts'
-export { assertNoRecord } from './record-pins.ts'
 export { RAW, rootOwnersOf } from './root-owners.ts'
+export { decodeDagPb, isDagPb, isRaw, isSizedByRoot, sizeFromRoot } from './root-size.ts'
+export {
+  catchUpIfNew,
+  hasOwnMark,
+  isMarked,
+  type MarkDeps,
+  markedMetadata,
+  type Provenance,
+  pathSearch,
+} from './search-mark.ts'
 export {
   type ClusterSettings,
   defaultClusterSettings,
@@ -82,9 +100,9 @@ export {
   type LiveSettings,
   type PartSettings,
   replicationFault,
+  SCRUB_BYTES_PER_SECOND,
   type ScrubSettings,
   scrubSettingsOf,
 } from './settings/cluster.ts'
 export { defaultHistorySettings, type HistorySettings } from './settings/history.ts'
-export { checkClusterKeys, clusterKeys, clusterSettingsOf } from './settings/section.ts'
 export { CLOCK_STEP_MS, isAhead, isPast, now, plausibleTimes } from './time.ts'

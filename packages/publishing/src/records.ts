@@ -22,8 +22,17 @@ import {
 } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
-import { assertWritable, logPinned, logUnpinned, now, readModifyWrite, type Writes } from '@cluster/peer-kit'
-import { formatOperation, newOperation, type OperationDeps } from '@cluster/replica'
+import {
+  assertWritable,
+  formatOperation,
+  logPinned,
+  logUnpinned,
+  newOperation,
+  now,
+  type OperationDeps,
+  readModifyWrite,
+  type Writes,
+} from '@cluster/peer-kit'
 
 type Kind = 'site' | 'block' | 'list'
 type Fields = Readonly<Record<string, string>>

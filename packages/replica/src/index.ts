@@ -35,7 +35,6 @@ export { Capacity } from './capacity/capacity.ts'
 export { LevelSizeStore } from './capacity/level-size-store.ts'
 export { type PendingCollection, pendingCollectionFile } from './capacity/pending-collection.ts'
 export { Reclaimer } from './capacity/reclaimer.ts'
-export { decodeDagPb, isRaw, isSizedByRoot, sizeFromRoot } from './capacity/root-size.ts'
 export type { SizeStore, StoredSize } from './capacity/size-store.ts'
 export {
   defaultReserve,
@@ -56,15 +55,6 @@ export { formerPin, type StoredEntry } from './history/entry.ts'
 export { type GracePeriod, isStartedBy } from './history/grace-periods.ts'
 export { type AutoGcState, History, type HistoryDeps } from './history/history.ts'
 export { HistoryMaintenance } from './history/maintenance.ts'
-export {
-  asOperation,
-  formatOperation,
-  isCommand,
-  newOperation,
-  type Operation,
-  type OperationDeps,
-  parseOperation,
-} from './history/operation.ts'
 export { purgeAll, purgeHere } from './history/purge.ts'
 export { completeHistory, formerPins } from './history/queries.ts'
 export { removedCids } from './history/removed-cids.ts'
@@ -76,9 +66,6 @@ export {
   type TemporaryStore,
 } from './history/stores.ts'
 export { historyPage } from './history/sync.ts'
-export { catchUpIfNew, hasOwnMark, isMarked, type MarkDeps, markedMetadata, type Provenance } from './search/mark.ts'
-export { pathSearch, searchRefusal } from './search/policy.ts'
-export { cannotStore, cannotStoreReason } from './tracker/cannot-store.ts'
 export { defaultTrackerConfig, type TrackerConfig } from './tracker/config.ts'
 export type { ControlledTracker } from './tracker/controlled-tracker.ts'
 export type { PinNeeds, Retention, TrackerDeps, UnpinOptions } from './tracker/deps.ts'
@@ -90,6 +77,7 @@ export { NO_ACCOUNT } from './tracker/operation.ts'
 export { Operations } from './tracker/operations.ts'
 export { StatePinTracker } from './tracker/pin-tracker.ts'
 export type { Outcome } from './tracker/run.ts'
+export { searchRefusal } from './tracker/search-refusal.ts'
 export { trackerConfigOf, trackerSection } from './tracker/section.ts'
 export { encodeHoldings, type MemberHoldings, sourcesOf } from './tracker/sources.ts'
 export { TracedPins } from './tracker/traced-pins.ts'

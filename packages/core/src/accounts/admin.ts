@@ -27,8 +27,7 @@ import {
   type TokenApi,
   type TokenOptions,
 } from '@cluster/interface'
-import { logAccountChange } from '@cluster/peer-kit'
-import { formatOperation, newOperation } from '@cluster/replica'
+import { formatOperation, logAccountChange, newOperation } from '@cluster/peer-kit'
 import type { AccountDeps } from './deps.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import { publicPage } from './shapes.ts'

@@ -11,8 +11,8 @@ import {
   versionsOf,
 } from '@cluster/accounts'
 import { type AbortOptions, ClusterError, type Pin, type PinEdit, PinType } from '@cluster/interface'
+import { parseOperation } from '@cluster/peer-kit'
 import { checkNewLink } from '@cluster/publishing'
-import { parseOperation } from '@cluster/replica'
 import { type AccountEdit, type AccountSteps, type Step, type StepOptions, withEdit } from '../claims/index.ts'
 import type { AccountDeps } from './deps.ts'
 import { checkedPin, type Put, place, recordOfPin, versionId } from './plan.ts'

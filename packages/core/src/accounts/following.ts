@@ -14,7 +14,7 @@ import {
   type ResolvedName,
   type WantedPin,
 } from '@cluster/interface'
-import { pathSearch } from '@cluster/replica'
+import { pathSearch } from '@cluster/peer-kit'
 import { within } from '@cluster/runtime'
 import type { AccountDeps } from './deps.ts'
 import { type Put, recordOfPin } from './plan.ts'

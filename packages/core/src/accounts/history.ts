@@ -14,16 +14,9 @@ import {
   pinOf,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import { ownPin, ownPins, withLinkOf } from '@cluster/peer-kit'
+import { type Operation, ownPin, ownPins, parseOperation, withLinkOf } from '@cluster/peer-kit'
 import { differingKeys, isPart, keyOfRecord } from '@cluster/pinset'
-import {
-  completeHistory,
-  formerPin,
-  isStartedBy,
-  type Operation,
-  parseOperation,
-  type StoredEntry,
-} from '@cluster/replica'
+import { completeHistory, formerPin, isStartedBy, type StoredEntry } from '@cluster/replica'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { asUndone } from '../claims/index.ts'
 import type { AccountDeps } from './deps.ts'

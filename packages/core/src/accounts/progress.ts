@@ -9,8 +9,8 @@ import {
   replicaOf,
   TrackerStatus,
 } from '@cluster/interface'
+import { cannotStoreReason, isSizedByRoot, sizeFromRoot } from '@cluster/peer-kit'
 import type { Progress, ProgressQuestion } from '@cluster/peer-kit/rpc'
-import { cannotStoreReason, isSizedByRoot, sizeFromRoot } from '@cluster/replica'
 import type { AccountDeps } from './deps.ts'
 
 const SMALL_BYTES = 4 << 20

@@ -19,7 +19,7 @@ import {
   retentionText,
   VERSIONS_MAX,
 } from '@cluster/interface'
-import { formatOperation, newOperation } from '@cluster/replica'
+import { formatOperation, newOperation } from '@cluster/peer-kit'
 import type { AccountDeps } from './deps.ts'
 
 type Name = Pick<RequestRecord, 'account' | 'name'>

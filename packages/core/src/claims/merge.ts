@@ -2,8 +2,16 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { AbortOptions, ChangeOptions, CidText, Pin } from '@cluster/interface'
-import { catchUpBriefly, isLasting, logPinned, mergedPin, ownPin, readModifyWrite } from '@cluster/peer-kit'
-import { catchUpIfNew, type Provenance } from '@cluster/replica'
+import {
+  catchUpBriefly,
+  catchUpIfNew,
+  isLasting,
+  logPinned,
+  mergedPin,
+  ownPin,
+  type Provenance,
+  readModifyWrite,
+} from '@cluster/peer-kit'
 import { unlessAborted } from '@cluster/runtime'
 import type { WriteDeps } from './deps.ts'
 import { asNewestOfName } from './names.ts'

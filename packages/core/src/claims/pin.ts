@@ -16,25 +16,28 @@ import {
 } from '@cluster/interface'
 import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
 import {
+  asOperation,
   asOwnPin,
-  assertNoRecord,
   assertWritable,
+  catchUpIfNew,
   isPast,
   isRequested,
   keptPublication,
   laterExpiry,
   logPinned,
+  markedMetadata,
   now,
   ownPin,
+  type Provenance,
   readPin,
   replicationFault,
   requestedError,
 } from '@cluster/peer-kit'
 import { isPart } from '@cluster/pinset'
 import { checkNewLink } from '@cluster/publishing'
-import { asOperation, catchUpIfNew, markedMetadata, type Provenance } from '@cluster/replica'
 import type { WriteDeps } from './deps.ts'
 import { asNewestOfName } from './names.ts'
+import { assertNoRecord } from './record-pins.ts'
 
 export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterError('PIN_INVALID', { why })
 

@@ -6,8 +6,7 @@ import {
   successorOf,
   withSuccessor,
 } from '@cluster/interface'
-import { assertWritable, logUnpinned, ownPin, readModifyWrite } from '@cluster/peer-kit'
-import { asOperation } from '@cluster/replica'
+import { asOperation, assertWritable, logUnpinned, ownPin, readModifyWrite } from '@cluster/peer-kit'
 import type { ExpiryDeps, WriteDeps } from './deps.ts'
 import { pinCid, pinToUpdate, strongerOptionsOf, withFactors } from './pin.ts'
 import { automaticUnpin, unpinRoot } from './unpin.ts'

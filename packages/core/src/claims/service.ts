@@ -14,11 +14,10 @@ import {
   type SizedPin,
   type StateChange,
 } from '@cluster/interface'
-import { listWithVersions, mayBeTopOnly, showAllNames, showNames, untilKnown } from '@cluster/peer-kit'
+import type { Provenance } from '@cluster/peer-kit'
+import { listWithVersions, mayBeTopOnly, pathSearch, showAllNames, showNames } from '@cluster/peer-kit'
 import type { ChangeFeed } from '@cluster/pinset'
-import type { Provenance } from '@cluster/replica'
-import { pathSearch } from '@cluster/replica'
-import { conditionAskedBy, type StatusService } from '../status/index.ts'
+import { conditionAskedBy, type StatusService, untilKnown } from '../status/index.ts'
 import { backupOf } from './bulk/restore.ts'
 import type { BulkDeps, ExpiryDeps } from './deps.ts'
 import { unpinExpired } from './expiry/expiry.ts'

@@ -9,22 +9,24 @@ import {
 } from '@cluster/interface'
 import {
   alsoRequestedBy,
-  assertNoRecord,
+  asOperation,
   assertWritable,
   DAG_READ_TIMEOUT_MS,
+  formatOperation,
   isRequested,
   logUnpinned,
   mayBeTopOnly,
   missingCapability,
+  newOperation,
   partsOf,
   readModifyWrite,
   removablePinOf,
   requestedError,
 } from '@cluster/peer-kit'
 import { isPart, type Needs, needsOf, versionOf, withNeeds } from '@cluster/pinset'
-import { asOperation, formatOperation, newOperation } from '@cluster/replica'
 import { within } from '@cluster/runtime'
 import type { WriteDeps } from './deps.ts'
+import { assertNoRecord } from './record-pins.ts'
 import { pinAllNodes } from './shards/dag-nodes.ts'
 import { assertCanShard, changePart, hasKilledAdd, liveAddsOf, type PartChange } from './shards/part-changes.ts'
 import { partsOfRoot, shardedRoots } from './shards/roots.ts'

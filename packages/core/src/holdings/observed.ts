@@ -10,8 +10,8 @@ import {
   rulesOf,
 } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
+import { cannotStore } from '@cluster/peer-kit'
 import type { Deviation } from '@cluster/peer-kit/rpc'
-import { cannotStore } from '@cluster/replica'
 
 /**
  * The state of a pin's replica on one member. `absent`: the member is not allocated and has no replica. `unknown`: the

@@ -8,10 +8,10 @@ import {
   type PinInfo,
   TrackerStatus,
 } from '@cluster/interface'
+import { cannotStoreReason } from '@cluster/peer-kit'
 import type { ReconcilerRole } from '@cluster/peer-kit/rpc'
 import { DEVIATIONS, type Deviation, IPFS_DOWN } from '@cluster/peer-kit/rpc'
 import { CidSet, fingerprintOf } from '@cluster/pinset'
-import { cannotStoreReason } from '@cluster/replica'
 import type { ReplicaState } from './observed.ts'
 
 /** The most recently collected report of each member. Only `ReplicaObserver` writes it. */

@@ -10,9 +10,8 @@ import {
   PinType,
   type StateReader,
 } from '@cluster/interface'
-import { requestingAccounts } from '@cluster/peer-kit'
+import { cannotStore, requestingAccounts } from '@cluster/peer-kit'
 import type { Capacity } from '@cluster/replica'
-import { cannotStore } from '@cluster/replica'
 import { lru } from '@cluster/runtime/lru'
 import type { ReplicaObserver } from '../holdings/observer.ts'
 import { isUp, type UpDeps } from '../holdings/up.ts'

@@ -1,5 +1,5 @@
+import { isMarked, type MarkDeps } from '@cluster/peer-kit'
 import type { Capacity } from '@cluster/replica'
-import { isMarked, type MarkDeps } from '@cluster/replica'
 import { mayHold, type ObservedPin } from '../holdings/observed.ts'
 
 export interface UnfetchedDeps extends Pick<MarkDeps, 'consensus'> {

@@ -2,7 +2,7 @@ import { decodeLogOp, encodeLogOp } from '@cluster/consensus-raft'
 import { pinOf } from '@cluster/interface'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { formatOperation, parseOperation } from '../../../replica/src/history/operation.ts'
+import { formatOperation, parseOperation } from '../../../peer-kit/src/operation.ts'
 import { cidOf } from '../../../replica/test/support/cids.ts'
 
 const operations = fc.record({

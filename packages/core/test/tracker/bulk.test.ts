@@ -1,7 +1,7 @@
 import { type CidText, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
 import { settle, VirtualClock } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { formatOperation } from '../../../replica/src/history/operation.ts'
+import { formatOperation } from '../../../peer-kit/src/operation.ts'
 import { defaultTrackerConfig, type TrackerConfig } from '../../../replica/src/tracker/config.ts'
 import { MemoryLedger } from '../../../replica/src/tracker/memory-ledger.ts'
 import { cidOf } from '../../../replica/test/support/cids.ts'

@@ -1,4 +1,3 @@
-export { type BlockFromDeps, blocksFrom } from './block-from.ts'
 export { type BlockOwner, type BlockOwners, OWNERS_MAX } from './block-owners.ts'
 export { FailureLog } from './failure-log.ts'
 export {

@@ -11,8 +11,7 @@ import {
   type Takedown,
   type TakedownApi,
 } from '@cluster/interface'
-import { assertWritable } from '@cluster/peer-kit'
-import { asOperation } from '@cluster/replica'
+import { asOperation, assertWritable } from '@cluster/peer-kit'
 import {
   assertRecordsKnown,
   type GatewayRecord,

@@ -1,9 +1,9 @@
 import { type AbortOptions, type CidText, type Clock, isClusterError, type Random } from '@cluster/interface'
+import { decodeDagPb } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { Deadline, unlessAborted } from '@cluster/runtime'
 import * as dagPb from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
-import { decodeDagPb } from './root-size.ts'
 
 const SAMPLES = 32
 /** With fewer samples than this, no estimate is made. */

@@ -9,9 +9,8 @@ import type {
   StateReader,
   Timer,
 } from '@cluster/interface'
-import { pinnedHere } from '@cluster/peer-kit'
+import { isSizedByRoot, pinnedHere } from '@cluster/peer-kit'
 import { type PinSizes, sizedDepth } from './pin-sizes.ts'
-import { isSizedByRoot } from './root-size.ts'
 import type { SizeSources } from './size-sources.ts'
 
 const QUEUE_MAX = 2_000

@@ -10,10 +10,9 @@ import {
   type Startable,
   type StateChange,
 } from '@cluster/interface'
-import { pinnedHere } from '@cluster/peer-kit'
+import { isDagPb, pinnedHere, sizeFromRoot } from '@cluster/peer-kit'
 import { lru } from '@cluster/runtime/lru'
 import { PinSizes, sizedDepth } from './pin-sizes.ts'
-import { isDagPb, sizeFromRoot } from './root-size.ts'
 import { SizeLearner, type SizeLearnerDeps } from './size-learner.ts'
 import { SizeSources, type SizeSourcesDeps } from './size-sources.ts'
 import type { SizeStore, StoredSize } from './size-store.ts'

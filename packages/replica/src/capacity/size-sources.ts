@@ -8,11 +8,11 @@ import {
   type PeerId,
   type Pin,
 } from '@cluster/interface'
+import { sizeFromRoot } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import { SIZES_PER_CALL } from '@cluster/peer-kit/rpc'
 import { Batches, within } from '@cluster/runtime'
-import { sizeFromRoot } from './root-size.ts'
 import type { StoredSize } from './size-store.ts'
 
 const RPC_TIMEOUT_MS = 2_000

@@ -11,6 +11,7 @@ import {
   type PinCallOptions,
   type PinLocalOptions,
 } from '@cluster/interface'
+import { isDagPb, sizeFromRoot } from '@cluster/peer-kit'
 import type { GuardedIpfs, IpfsPort, IpfsRemoval } from '@cluster/peer-kit/ipfs'
 import { within } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
@@ -19,7 +20,6 @@ import { estimateMissingBytes, type SamplerDeps } from './missing-bytes.ts'
 import type { PinSizes } from './pin-sizes.ts'
 import { RetrySlot } from './retry-slot.ts'
 import type { RoomGauge } from './room-gauge.ts'
-import { isDagPb, sizeFromRoot } from './root-size.ts'
 
 /**
  * If more than this many bytes are free, a pin's size is not checked until its download is running. A small pin

@@ -1,7 +1,13 @@
 import { type CidText, millisOf, type Pin, PinType, type PinWrite } from '@cluster/interface'
-import { type OwnChange, withoutOwnPin } from '@cluster/peer-kit'
+import {
+  formatOperation,
+  type Operation,
+  type OwnChange,
+  operationId,
+  parseOperation,
+  withoutOwnPin,
+} from '@cluster/peer-kit'
 import { decodePinRecord, differingKeys, encodePinRecord } from '@cluster/pinset'
-import { formatOperation, type Operation, operationId, parseOperation } from './operation.ts'
 
 /** The pin that one log entry unpinned or overwrote. */
 export interface StoredEntry {

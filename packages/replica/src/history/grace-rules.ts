@@ -2,11 +2,17 @@ import { isDeepStrictEqual } from 'node:util'
 import type { PinWrite } from '@cluster/interface'
 import { type AbortOptions, type CidText, type Clock, type Pin, PinType, pinOf } from '@cluster/interface'
 import type { HistorySettings } from '@cluster/peer-kit'
-import { CLOCK_STEP_MS, isAhead, isOnlyRequested, type OwnChange } from '@cluster/peer-kit'
+import {
+  CLOCK_STEP_MS,
+  isAhead,
+  isOnlyRequested,
+  type Operation,
+  type OwnChange,
+  parseOperation,
+} from '@cluster/peer-kit'
 import { isPart } from '@cluster/pinset'
 import { formerPin, type StoredEntry } from './entry.ts'
 import type { GracePeriod, GracePeriodStore } from './grace-periods.ts'
-import { type Operation, parseOperation } from './operation.ts'
 
 const UNPINNED: GracePeriod = {
   isPinned: false,

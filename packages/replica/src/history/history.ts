@@ -9,7 +9,7 @@ import {
   type Pin,
 } from '@cluster/interface'
 import type { HistorySettings } from '@cluster/peer-kit'
-import { ownChangeOf, plausibleTimes, SINGLE_COMMANDS } from '@cluster/peer-kit'
+import { ownChangeOf, parseOperation, plausibleTimes, SINGLE_COMMANDS } from '@cluster/peer-kit'
 import type { Level } from '@cluster/pinset'
 import { decodePinRecord, LevelBatch } from '@cluster/pinset'
 import { flushDriveCache } from '@cluster/runtime/files'
@@ -18,7 +18,6 @@ import * as z from 'zod'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, entryOf, formerPin, type StoredEntry } from './entry.ts'
 import { GracePeriodStore } from './grace-periods.ts'
 import { GraceRules } from './grace-rules.ts'
-import { parseOperation } from './operation.ts'
 import type { HistoryStores } from './stores.ts'
 
 const META_KEY = Buffer.from('m')

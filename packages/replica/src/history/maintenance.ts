@@ -1,6 +1,6 @@
 import { type AbortOptions, type Pin, pinOf, type Startable } from '@cluster/interface'
+import { sizeFromRoot } from '@cluster/peer-kit'
 import { Loop } from '@cluster/runtime'
-import { sizeFromRoot } from '../capacity/root-size.ts'
 import type { UndoDeps } from './deps.ts'
 import { fillGap } from './sync.ts'
 

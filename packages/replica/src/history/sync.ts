@@ -1,5 +1,6 @@
 import { scanHistory, targetOf } from '@cluster/accounts'
 import { type AbortOptions, assertNotDiverged, type CidText, type PeerId } from '@cluster/interface'
+import { parseOperation } from '@cluster/peer-kit'
 import type { HistoryPage, HistoryRequest } from '@cluster/peer-kit/rpc'
 import { callOrDefault } from '@cluster/peer-kit/rpc'
 import { CidSet } from '@cluster/pinset'
@@ -7,7 +8,6 @@ import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import type { UndoDeps } from './deps.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, formerPin } from './entry.ts'
 import { isStartedBy } from './grace-periods.ts'
-import { parseOperation } from './operation.ts'
 
 const PAGE_BYTES = 1 << 20
 const LOGGED_MAX = 1_000

@@ -7,7 +7,7 @@ import {
   type StatusFilter,
   TrackerStatus,
 } from '@cluster/interface'
-import type { CannotStore } from './cannot-store.ts'
+import type { CannotStore } from '@cluster/peer-kit'
 import type { Progress, Run } from './run.ts'
 
 /** The `account` of all operations that no account has requested. */

@@ -1,5 +1,5 @@
 import { errorText, isClusterError } from '@cluster/interface'
-import { cannotStore, cannotStoreReason } from './cannot-store.ts'
+import { cannotStore, cannotStoreReason } from '@cluster/peer-kit'
 import {
   createsPin,
   type Failure,

@@ -7,8 +7,14 @@ import {
   weightOf,
 } from '@cluster/accounts'
 import { type AbortOptions, nanosOf, type Startable } from '@cluster/interface'
-import { defaultHistorySettings, logUnpinned, plausibleTimes } from '@cluster/peer-kit'
-import { formatOperation, newOperation, parseOperation } from '@cluster/replica'
+import {
+  defaultHistorySettings,
+  formatOperation,
+  logUnpinned,
+  newOperation,
+  parseOperation,
+  plausibleTimes,
+} from '@cluster/peer-kit'
 import { Loop } from '@cluster/runtime'
 import { isPastForMajority } from '../../claims/index.ts'
 import type { AccountDeps } from '../deps.ts'

@@ -10,8 +10,8 @@ import {
   type Replication,
   replicationOf,
 } from '@cluster/interface'
+import { isRaw, isSizedByRoot } from '@cluster/peer-kit'
 import type { Progress, ProgressQuestion } from '@cluster/peer-kit/rpc'
-import { isRaw, isSizedByRoot } from '@cluster/replica'
 import { within } from '@cluster/runtime'
 import { decodePing } from '../../membership/peers/index.ts'
 import type { AccountDeps } from '../deps.ts'

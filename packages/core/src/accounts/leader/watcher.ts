@@ -7,8 +7,8 @@ import {
   subjectOfKey,
 } from '@cluster/accounts'
 import type { AbortOptions, RowWrite, Startable } from '@cluster/interface'
+import { formatOperation, newOperation } from '@cluster/peer-kit'
 import { PROGRESS_MAX } from '@cluster/peer-kit/rpc'
-import { formatOperation, newOperation } from '@cluster/replica'
 import { Loop } from '@cluster/runtime'
 import type { AccountDeps } from '../deps.ts'
 import type { ProgressReporter } from '../progress.ts'

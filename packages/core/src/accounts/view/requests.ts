@@ -37,9 +37,17 @@ import {
   type WantedPin,
   withOwnCid,
 } from '@cluster/interface'
-import { isLasting, logPinned, logUnpinned, mergedPin } from '@cluster/peer-kit'
+import {
+  asOperation,
+  catchUpIfNew,
+  isLasting,
+  logPinned,
+  logUnpinned,
+  markedMetadata,
+  mergedPin,
+  type Provenance,
+} from '@cluster/peer-kit'
 import { assertPublishable, checkNewLink } from '@cluster/publishing'
-import { asOperation, catchUpIfNew, markedMetadata, type Provenance } from '@cluster/replica'
 import { decodePing } from '../../membership/peers/index.ts'
 import { accountOf } from '../admin.ts'
 import { marksOfRollback } from '../backup-marks.ts'

@@ -10,7 +10,7 @@ import {
   errorText,
 } from '@cluster/interface'
 import { isIdentity } from '@cluster/interface/forms'
-import { sizeFromRoot } from '@cluster/replica'
+import { sizeFromRoot } from '@cluster/peer-kit'
 import { Deadline, unlessAborted } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { AdminUpload, UploadOwner } from '../../content/index.ts'

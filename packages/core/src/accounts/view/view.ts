@@ -18,7 +18,7 @@ import {
 } from '@cluster/interface'
 import { missingScope, type Operation, withRefusals } from '@cluster/interface/api'
 import { parseCid } from '@cluster/interface/forms'
-import { catchUpIfNew } from '@cluster/replica'
+import { catchUpIfNew } from '@cluster/peer-kit'
 import { applyChanges, editPins, ipfsPathOf, resolveName, undoOperation } from '../../claims/index.ts'
 import { add, addBlocks, addCar, dagAt, entriesAt, fileAt } from '../../content/index.ts'
 import { RPC_PROTOCOL } from '../../membership/peers/index.ts'

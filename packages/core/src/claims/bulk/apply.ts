@@ -20,10 +20,18 @@ import {
   rulesOf,
   type WriteOptions,
 } from '@cluster/interface'
-import { assertWritable, isOnlyRequested, isRequested, logBulkChange, ownPin } from '@cluster/peer-kit'
+import {
+  assertWritable,
+  formatOperation,
+  isOnlyRequested,
+  isRequested,
+  logBulkChange,
+  newOperation,
+  ownPin,
+} from '@cluster/peer-kit'
 import { goMembers } from '@cluster/peer-kit/rpc'
 import { differingKeys, isPart } from '@cluster/pinset'
-import { formatOperation, newOperation, spoolGuard } from '@cluster/replica'
+import { spoolGuard } from '@cluster/replica'
 import { pause } from '@cluster/runtime'
 import type { BulkDeps } from '../deps.ts'
 import { type PlanOptions, planPin, refuse } from '../pin.ts'

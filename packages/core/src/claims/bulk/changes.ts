@@ -8,9 +8,9 @@ import {
   pinOf,
   type RestoredPin,
 } from '@cluster/interface'
-import { assertWritable, SINGLE_COMMANDS } from '@cluster/peer-kit'
+import { assertWritable, isCommand, SINGLE_COMMANDS } from '@cluster/peer-kit'
 import { CidSet } from '@cluster/pinset'
-import { isCommand, spoolGuard } from '@cluster/replica'
+import { spoolGuard } from '@cluster/replica'
 import type { BulkDeps } from '../deps.ts'
 import { planPin } from '../pin.ts'
 import type { AccountSteps } from './account-steps.ts'

@@ -11,11 +11,12 @@ import {
   type WriteOptions,
   withOwnCid,
 } from '@cluster/interface'
-import { assertNoRecord, ownPin, readModifyWrite } from '@cluster/peer-kit'
+import { ownPin, readModifyWrite } from '@cluster/peer-kit'
 import { differingKeys } from '@cluster/pinset'
 import { checkNewLink } from '@cluster/publishing'
 import type { WriteDeps } from '../deps.ts'
 import { type PlanOptions, planReallocation, refuse, withFactors } from '../pin.ts'
+import { assertNoRecord } from '../record-pins.ts'
 import { weightOf } from './plan.ts'
 
 /** The limit of a request that creates a pin. Repeated edits must not get around it. */

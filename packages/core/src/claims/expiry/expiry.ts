@@ -8,8 +8,9 @@ import {
   successorOf,
   type UnixNanos,
 } from '@cluster/interface'
-import { Closest, isPast, logUnpinned, mayBeTopOnly, removablePinOf } from '@cluster/peer-kit'
+import { isPast, logUnpinned, mayBeTopOnly, removablePinOf } from '@cluster/peer-kit'
 import { participantsOf, pingLifetimeMs } from '../../membership/peers/index.ts'
+import { Closest } from '../../placement/index.ts'
 import type { ExpiryDeps } from '../deps.ts'
 import { unpinReplaced } from '../replacement.ts'
 import { pinAllNodes } from '../shards/dag-nodes.ts'

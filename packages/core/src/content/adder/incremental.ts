@@ -1,7 +1,7 @@
 import { verifyBlock } from '@cluster/importer'
 import type { AddedOutput, AddOptions, CidText, UploadPart } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
-import { sizeFromRoot } from '@cluster/replica'
+import { sizeFromRoot } from '@cluster/peer-kit'
 import { refuseUnsupported, run, type UploadOptions } from './add.ts'
 import { blockReader, DagCheck } from './dag-check.ts'
 import type { AddDeps } from './deps.ts'

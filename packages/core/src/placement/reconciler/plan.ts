@@ -1,5 +1,5 @@
 import { isEverywhere, type PeerId, type PeerState, type Pin } from '@cluster/interface'
-import { cannotStore } from '@cluster/replica'
+import { cannotStore } from '@cluster/peer-kit'
 import { type FailureDomains, isPlacedByUser, ONE_DOMAIN } from '../../holdings/domains.ts'
 import { confirmedOf, isConfirmed, mayHold, type ObservedPin } from '../../holdings/observed.ts'
 

@@ -1,15 +1,15 @@
 import { hostname } from 'node:os'
 import { formatGoDuration, positiveDuration } from '@cluster/interface'
 import { about, durationAtLeast, orDefault, refuseKey } from '@cluster/interface/settings'
-import * as z from 'zod'
 import {
   type ClusterSettings,
   defaultClusterSettings as defaults,
+  defaultHistorySettings as history,
   IPNS_FOLLOW_INTERVAL_MS,
   replicationFault,
   SCRUB_BYTES_PER_SECOND,
-} from './cluster.ts'
-import { defaultHistorySettings as history } from './history.ts'
+} from '@cluster/peer-kit'
+import * as z from 'zod'
 
 const factor = orDefault(-1).refine((n) => n >= -1, {
   error: 'is invalid: it must be -1 (everywhere) or larger than 0',

@@ -14,11 +14,13 @@ import {
   PinKey,
   PinType,
   pinMarks,
+  type ResolveNameOptions,
   type StateReader,
 } from '@cluster/interface'
-import type { ConsensusPolicy } from '@cluster/peer-kit'
-import { catchUpBriefly, isRequested } from '@cluster/peer-kit'
-import type { IpfsPort } from '@cluster/peer-kit/ipfs'
+import { catchUpBriefly } from './catch-up.ts'
+import type { ConsensusPolicy } from './consensus-policy.ts'
+import type { IpfsPort } from './ipfs/port.ts'
+import { isRequested } from './own-pins.ts'
 
 export interface MarkDeps {
   readonly state: Pick<StateReader, 'get'>
@@ -79,3 +81,11 @@ export async function catchUpIfNew(deps: CatchUpDeps, cid: CidText, options: Abo
   if (leader === deps.self || (await deps.state.get(cid)) !== undefined) return
   await catchUpBriefly(deps, options)
 }
+
+/** The options that let IPFS search for the directories of a path. Its root is a pin like any other, if it is pinned. */
+export const pathSearch = (deps: Pick<MarkDeps, 'state' | 'consensus'>): ResolveNameOptions => ({
+  async maySearch(root) {
+    const pin = await deps.state.get(root)
+    return pin === undefined || isMarked(deps, pin)
+  },
+})

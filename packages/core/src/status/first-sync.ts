@@ -1,5 +1,5 @@
 import type { AbortOptions, CidText, StateReader } from '@cluster/interface'
-import type { ConsensusPolicy } from './consensus-policy.ts'
+import type { ConsensusPolicy } from '@cluster/peer-kit'
 
 /** For a request about one CID during the first sync. Throws NOT_SYNCED unless its pin, or the sync, arrives in time. */
 export async function untilKnown(

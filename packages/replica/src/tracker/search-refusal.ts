@@ -1,10 +1,9 @@
-/** Decides whether IPFS may search the network for a pin or a path, which reveals its CIDs. */
+/** Decides whether IPFS may search the network for a pin, which reveals its CIDs. */
 
-import { type CidText, kindOf, PinKey, type ResolveNameOptions } from '@cluster/interface'
+import { type CidText, kindOf, PinKey } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
-import { editingAccountOf } from '@cluster/peer-kit'
-import type { Refusal } from '../tracker/search-text.ts'
-import { isMarked, type MarkDeps } from './mark.ts'
+import { editingAccountOf, isMarked, type MarkDeps } from '@cluster/peer-kit'
+import type { Refusal } from './search-text.ts'
 
 type SearchDeps = Pick<MarkDeps, 'state' | 'consensus'>
 
@@ -29,11 +28,3 @@ export async function searchRefusal(
     override: `\`ipfs-cluster-ctl ${flag}pin edit ${cid} --metadata ${PinKey.search}=always\`${where}`,
   }
 }
-
-/** The options that let IPFS search for the directories of a path. Its root is a pin like any other, if it is pinned. */
-export const pathSearch = (deps: SearchDeps): ResolveNameOptions => ({
-  async maySearch(root) {
-    const pin = await deps.state.get(root)
-    return pin === undefined || isMarked(deps, pin)
-  },
-})
