@@ -1420,9 +1420,6 @@ importers:
       '@cluster/interface':
         specifier: workspace:^
         version: link:../interface
-      '@cluster/rpc':
-        specifier: workspace:^
-        version: link:../rpc
       '@cluster/runtime':
         specifier: workspace:^
         version: link:../runtime

@@ -11,10 +11,10 @@
  */
 
 export { Adoption } from './adoption/adoption.ts'
-export { firstOrphans } from './adoption/first-orphans.ts'
 export { adoptionStore } from './adoption/folder-store.ts'
 export { checkRepository, recordRepository } from './adoption/repository.ts'
 export type { AdoptionStore, Orphans } from './adoption/store.ts'
+export type { Collections } from './blocks/index.ts'
 export {
   BlockReader,
   BlockSender,
@@ -49,7 +49,6 @@ export {
 export type { SpaceReport } from './capacity/space-report.ts'
 export { FolderDisk, type StateDisk, spoolGuard } from './capacity/state-disk.ts'
 export { usableBytesOf } from './capacity/usable.ts'
-export { type Content, ContentCheck, hasContent } from './history/content-check.ts'
 export type { UndoDeps } from './history/deps.ts'
 export { formerPin, type StoredEntry } from './history/entry.ts'
 export { type GracePeriod, isStartedBy } from './history/grace-periods.ts'
@@ -79,5 +78,4 @@ export { StatePinTracker } from './tracker/pin-tracker.ts'
 export type { Outcome } from './tracker/run.ts'
 export { searchRefusal } from './tracker/search-refusal.ts'
 export { trackerConfigOf, trackerSection } from './tracker/section.ts'
-export { encodeHoldings, type MemberHoldings, sourcesOf } from './tracker/sources.ts'
 export { TracedPins } from './tracker/traced-pins.ts'

@@ -1,4 +1,4 @@
-import { decodePing, type Peer, type PeerContext } from '@cluster/core'
+import type { Peer, PeerContext } from '@cluster/core'
 import type { PeerId } from '@cluster/interface'
 import { type ConditionsDeps, conditionsOf } from './conditions.ts'
 import type { DispatcherDeps } from './dispatcher.ts'
@@ -7,7 +7,7 @@ import { post } from './post.ts'
 
 /** Derives from a peer everything that the dispatcher needs to know about the cluster. */
 export function depsOf(peer: Peer, context: PeerContext): Omit<DispatcherDeps, 'store'> {
-  const { cluster, session, local } = peer
+  const { cluster, session } = peer
   const { self, network, remote, version, clock, random } = context
   const logger = context.logger.child('cluster')
   const isTrusted = (member: PeerId) => member === self || session.peers.isTrusted(member)
@@ -17,26 +17,7 @@ export function depsOf(peer: Peer, context: PeerContext): Omit<DispatcherDeps, '
     const isUp = (member: PeerId) => member === self || pinged.has(member) || network.connections.isConnected(member)
     return session.peers.storagePeers().filter(isUp)
   }
-  const trackers: PinsDeps['remote'] = {
-    status: (member, cid, options) => remote.status(member, cid, options),
-    progress: (member, questions, { signal = new AbortController().signal } = {}) =>
-      member === self
-        ? local.progress(questions, { from: self, signal })
-        : remote.progress(member, questions, { signal }),
-  }
-  const known = () => [...session.peers.storagePeers(), ...(session.sync?.offlinePeers?.() ?? [])]
-  const nodes = () => new Map(cluster.metrics('ping').map((ping) => [ping.peer, decodePing(ping.value).ipfsId]))
-  const pins: PinsDeps = {
-    pinset: session.pinset,
-    cluster,
-    remote: trackers,
-    known,
-    nodes,
-    live,
-    isTrusted,
-    clock,
-    logger,
-  }
+  const pins: PinsDeps = { pinset: session.pinset, cluster, clock, logger }
   const conditions: ConditionsDeps = { cluster, startedAt: clock.now() }
   return {
     self,

@@ -1,38 +1,34 @@
-import { ClusterError, type Pin, pinOf, TrackerStatus } from '@cluster/interface'
-import { MemoryLogger, VirtualClock } from '@cluster/testkit'
-import { expect, test } from 'vitest'
-import { observePins, type PinsDeps, requestEventOf, watchIdOf } from '../src/pins.ts'
+import { type Pin, pinOf } from '@cluster/interface'
+import { expect, onTestFinished, test } from 'vitest'
+import { peerIdAt, World } from '../../core/test/support/world.ts'
+import { lacking } from '../../peer-kit/src/rpc/fallbacks.ts'
+import { cidOf } from '../../replica/test/support/cids.ts'
+import { observePins, requestEventOf, watchIdOf } from '../src/pins.ts'
 
-/** Each peer is named after its answer. */
+/** Each peer is named after its answer. `pinned8` and `pinned9` share an IPFS node. */
 async function outcomeOf(min: number, peers: string, stored: Partial<Pin> = {}): Promise<string | undefined> {
-  const allocations = peers.split(' ')
-  const pin = {
-    ...pinOf('cid'),
-    replicationFactorMin: min,
-    replicationFactorMax: min,
-    allocations: min < 0 ? [] : allocations,
+  const roles = peers.split(' ')
+  const world = await World.start(roles.length + 1, { disableRepinning: true })
+  onTestFinished(() => world.stop())
+  const allocations = min < 0 ? [] : roles.map((_, i) => peerIdAt(i + 1))
+  const pin = { ...pinOf(cidOf('a')), replicationFactorMin: min, replicationFactorMax: allocations.length || -1 }
+  const written = await world.first.cluster.pin({ ...pin, allocations })
+  for (const [i, role] of roles.entries()) {
+    const { local, ipfs } = world.peer(i + 1)
+    const status = (['pinned', 'pinning', 'failed'] as const).find((each) => role.startsWith(each))
+    const error = role === 'go' ? lacking('Progress') : new Error('timeout')
+    Object.assign(local, { progress: async () => (status ? [{ status }] : Promise.reject(error)) })
+    if (/[89]/.test(role)) ipfs.peerId = 'shared'
+    if (role === 'down') world.crash(i + 1)
   }
-  const remote = {
-    async progress(peer: string) {
-      if (peer === 'go') throw new ClusterError('RPC_FAILED', { why: "rpc: can't find method Progress" })
-      if (peer === 'silent') throw new Error('timeout')
-      return [{ status: peer.replace(/\d/, '') }]
-    },
-    status: async () => ({ status: TrackerStatus.pinned, error: '' }),
-  }
-  const deps = {
-    remote,
-    cluster: {},
-    clock: new VirtualClock(),
-    logger: new MemoryLogger(),
-    isTrusted: () => true,
-    pinset: { get: async () => ({ ...pin, ...stored }) },
-    known: () => allocations,
-    nodes: () => new Map(['pinned8', 'pinned9'].map((peer) => [peer, 'shared'])),
-    live: () => allocations.filter((peer) => peer !== 'down'),
-  } as unknown as PinsDeps
-  const [outcome] = await observePins(deps, [{ id: watchIdOf(pin), cid: pin.cid }], {})
-  if (typeof outcome === 'object') expect(outcome.id === watchIdOf(pin)).toBe(outcome.type === 'pin.replicated')
+  await world.clock.advance(60_000)
+  // The peer that asks holds nothing.
+  world.members.shift()
+  const { cluster, logger } = world.first
+  const deps = { cluster, clock: world.clock, logger, pinset: { get: async () => ({ ...written, ...stored }) } }
+  const id = watchIdOf(written)
+  const [outcome] = await observePins(deps, [{ id, cid: pin.cid }], {})
+  if (typeof outcome === 'object') expect(outcome.id === id).toBe(outcome.type === 'pin.replicated')
   return typeof outcome === 'object' ? outcome.type : outcome
 }
 

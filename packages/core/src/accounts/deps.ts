@@ -2,9 +2,9 @@ import type { AbortOptions, ConsensusSession, Random, SiteApi } from '@cluster/i
 import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
-import type { ControlledTracker, ReplicaChecker } from '@cluster/replica'
 import type { PinService, PinsDeps } from '../claims/index.ts'
 import type { AddDeps, FilesDeps } from '../content/index.ts'
+import type { ReplicaObserver } from '../holdings/observer.ts'
 import type { AdminStates } from '../membership/peers/index.ts'
 import type { Placement } from '../placement/index.ts'
 import type { StatusService } from '../status/index.ts'
@@ -21,12 +21,8 @@ export type AccountServiceDeps = PinsDeps &
     readonly pins: PinService
     readonly placement: Pick<Placement, 'bestCandidates' | 'isUp' | 'versions'>
     readonly status: Pick<StatusService, 'status'>
-    readonly checker: Pick<ReplicaChecker, 'check' | 'poll'>
-    readonly tracker: Pick<ControlledTracker, 'status' | 'explain' | 'isRepairing'>
-    readonly ipfs: Pick<
-      IpfsPort,
-      'holdsBlocks' | 'pinLsCid' | 'acceptsAnyDag' | 'progressTimeoutMs' | 'resolveName' | 'blockSizes'
-    >
+    readonly replicas: Pick<ReplicaObserver, 'ask' | 'verdicts'>
+    readonly ipfs: Pick<IpfsPort, 'resolveName' | 'blockSizes'>
     readonly remote: Pick<RemotePeers, 'progress' | 'releaseOf'>
     readonly sites: { of(account: string): Omit<SiteApi, 'grant'> }
     /** Shared with the overview, which reports it. The name follower keeps it up to date. */

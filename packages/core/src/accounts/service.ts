@@ -12,7 +12,6 @@ import { NameFollower } from './leader/name-follower.ts'
 import { usageRecount } from './leader/recount.ts'
 import { ChargeSharing } from './leader/sharing.ts'
 import { RequestWatcher } from './leader/watcher.ts'
-import { ProgressReporter } from './progress.ts'
 import { AccountStore } from './store.ts'
 import { TokenUses } from './token-uses.ts'
 import { AccountsUpgrade } from './upgrade.ts'
@@ -27,7 +26,7 @@ const VIEWS_MAX = 10_000
 /** Accounts, their tokens and their pin requests (docs/operations/accounts.md). */
 export class AccountService {
   readonly api: AccountsApi
-  readonly progress: ProgressReporter
+  readonly comparer: VersionComparer
   readonly bulkHandlers: ReturnType<typeof bulkHandlers>
   readonly historyView: HistoryView
   readonly upload: AdminUpload
@@ -45,14 +44,14 @@ export class AccountService {
     this.#deps = deps
     const uses = new TokenUses(deps)
     this.api = new Accounts(deps, uses, upgrade)
-    this.progress = new ProgressReporter(deps)
+    this.comparer = deps.comparer
     this.bulkHandlers = bulkHandlers(deps)
     this.historyView = adminHistory(deps)
     this.upload = adminUpload(new AccountRequests(deps, ADMIN_ACCOUNT, SCOPES))
     this.#feed = new RequestFeed(deps)
     this.tasks = deps.consensus.accountLog
       ? [
-          new RequestWatcher(deps, this.progress),
+          new RequestWatcher(deps),
           requestCleanup(deps),
           usageRecount(deps),
           new ChargeSharing(deps).task,

@@ -8,6 +8,7 @@ import type {
   PeerHandlers,
 } from '@cluster/interface'
 import type { BlockSender } from '@cluster/replica'
+import { type VerifyDeps, verifyAll, verifyHere } from '../holdings/verify.ts'
 import type { AdminUpload } from './adder/add.ts'
 import type { AddDeps } from './adder/deps.ts'
 import { addBlocks } from './adder/incremental.ts'
@@ -16,7 +17,6 @@ import type { FilesDeps } from './files.ts'
 import { collectGarbage, collectWithProgress, type GcDeps } from './gc.ts'
 import { dagAt, entriesAt, fileAt } from './lazy-files.ts'
 import { type RepoStatDeps, totalRepoStat } from './repo-stat.ts'
-import { type VerifyDeps, verifyAll, verifyHere } from './verify.ts'
 
 export interface ContentDeps {
   readonly addDeps: AddDeps

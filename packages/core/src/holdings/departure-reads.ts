@@ -2,8 +2,9 @@ import type { AbortOptions, Clock, PeerId, Pin } from '@cluster/interface'
 import { POLL_MAX_MS } from '@cluster/peer-kit'
 import { CidSet } from '@cluster/pinset'
 import { inParallel } from '@cluster/runtime/parallel'
-import { type CoverOptions, isCovered, type ReplicaGuard, type ReplicaProbe } from './guard.ts'
+import { type CoverOptions, isCovered, type ReplicaGuard } from './guard.ts'
 import type { ObservedPin } from './observed.ts'
+import type { Probe } from './probe.ts'
 
 const CONCURRENCY = 16
 /** A round starts no more reads after this time, so that its caller can report progress. */
@@ -14,7 +15,7 @@ const SLOW_MAX = 64
 type Guard = Pick<ReplicaGuard, 'guarantors' | 'confirm'>
 
 /** For content of which any one intact copy suffices. The pin's `allocations` name its other holders. */
-export const anyCopyGuard = (probe: Pick<ReplicaProbe, 'read'>): Guard => ({
+export const anyCopyGuard = (probe: Pick<Probe, 'read'>): Guard => ({
   guarantors: ({ allocations }) => allocations,
   async confirm({ cid, maxDepth, allocations }, options = {}) {
     for (const reader of allocations) {

@@ -1,6 +1,5 @@
 import {
   type AbortOptions,
-  type CidText,
   type Clock,
   distinctReplicas,
   isEverywhere,
@@ -10,26 +9,18 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
-import type { ReadRequest, ReadResult, RemotePeers } from '@cluster/peer-kit/rpc'
+import type { ReadResult } from '@cluster/peer-kit/rpc'
 import { callAll } from '@cluster/runtime'
 import type { AdminStates, OwnIdentity } from '../membership/peers/index.ts'
 import type { ObservedPin } from './observed.ts'
+import type { Probe } from './probe.ts'
 import type { LatestReports } from './report.ts'
-
-/** The questions by which a peer confirms its replica. */
-export interface ReplicaProbe {
-  readonly status: RemotePeers['status']
-  /** Whether the peer has pinned at least the root block. */
-  pinsRoot(peer: PeerId, cid: CidText, options: AbortOptions): Promise<boolean>
-  /** Does not wait for a long read: ask again while the result is `reading`. */
-  read(peer: PeerId, request: ReadRequest, options: AbortOptions): Promise<ReadResult>
-}
 
 export interface GuardDeps {
   readonly self: PeerId
   /** The peers whose replicas may count. `probe` must be able to ask each of them. */
   readonly members: () => readonly PeerId[]
-  readonly probe: ReplicaProbe
+  readonly probe: Pick<Probe, 'status' | 'pinsRoot' | 'read'>
   readonly reports: LatestReports
   readonly identity: Pick<OwnIdentity, 'current'>
   readonly adminStates: Pick<AdminStates, 'peers'>

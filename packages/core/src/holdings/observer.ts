@@ -2,31 +2,34 @@ import {
   type AbortOptions,
   type Clock,
   isEverywhere,
+  type Logger,
   type PeerId,
   type Pin,
-  type PinTracker,
   type StateChange,
   type StateReader,
 } from '@cluster/interface'
 import type { ClusterSettings, ConsensusPolicy } from '@cluster/peer-kit'
-import { type IpfsPort, isRootPinned } from '@cluster/peer-kit/ipfs'
-import type { ReadRequest, ReadResult, ReconcilerRole, RemotePeers } from '@cluster/peer-kit/rpc'
+import type { ReconcilerRole, RemotePeers } from '@cluster/peer-kit/rpc'
 import { CidSet } from '@cluster/pinset'
 import { callAll } from '@cluster/runtime'
 import { type AdminStates, lastPingAt, type OwnIdentity } from '../membership/peers/index.ts'
 import { type CollectDeps, collect } from './collect.ts'
 import { anyCopyGuard, DepartureReads } from './departure-reads.ts'
 import { type DomainsDeps, domainsOf } from './domains.ts'
-import { ReplicaGuard, type ReplicaProbe } from './guard.ts'
+import { ReplicaGuard } from './guard.ts'
+import { Inquiry } from './inquiry.ts'
 import type { LastConfirmed } from './last-confirmed.ts'
 import { LastSeen } from './last-seen.ts'
-import { type OwnReplicaDeps, readOwnReplica } from './own-replica.ts'
+import type { OwnHoldings } from './own-holdings.ts'
+import { Probe, type ProbeDeps } from './probe.ts'
 import { discountSharedNodes, type LatestReports, Report } from './report.ts'
 import { Reporter, type ReporterDeps } from './reporter.ts'
 import { type ObserveOptions, Survey, type SurveyDeps } from './survey.ts'
 import { listedMaxOf, Suspects } from './suspects.ts'
+import { type VerdictDeps, Verdicts } from './verdicts.ts'
+import { awaitPinned, type Wait, type Waited } from './wait.ts'
 
-export interface ObserverDeps extends OwnReplicaDeps, DomainsDeps {
+export interface ObserverDeps extends DomainsDeps, Omit<VerdictDeps, keyof DomainsDeps> {
   readonly self: PeerId
   readonly policy: ConsensusPolicy
   readonly settings: DomainsDeps['settings'] & Pick<ClusterSettings, 'disableRepinning'>
@@ -35,16 +38,17 @@ export interface ObserverDeps extends OwnReplicaDeps, DomainsDeps {
     appliedIndex(): number
     onChange(listener: (changes: readonly StateChange[]) => void): () => void
   }
-  readonly tracker: ReporterDeps['tracker'] & Pick<PinTracker, 'status'>
-  readonly remote: CollectDeps['remote'] & Pick<RemotePeers, 'replicaReport'>
-  readonly remoteReplicas: ReplicaProbe
+  readonly tracker: ReporterDeps['tracker']
+  readonly remote: CollectDeps['remote'] & ProbeDeps['remote'] & Pick<RemotePeers, 'replicaReport'>
+  readonly own: OwnHoldings
+  readonly monitor: DomainsDeps['monitor'] & VerdictDeps['monitor']
   readonly reports: LatestReports
   readonly lastConfirmed: LastConfirmed
-  readonly ipfs: ReporterDeps['ipfs'] & Pick<IpfsPort, 'pinLsCid'>
+  readonly ipfs: ReporterDeps['ipfs']
   readonly identity: Pick<OwnIdentity, 'current'>
   readonly adminStates: AdminStates
-  readonly isConnected: (peer: PeerId) => boolean
   readonly clock: Clock
+  readonly logger: Logger
 }
 
 export interface SurveyOptions extends ObserveOptions {
@@ -57,23 +61,14 @@ export interface SurveyOptions extends ObserveOptions {
   readonly inSync?: ReadonlySet<PeerId>
 }
 
-/** Answers for this peer, and passes the other questions on. */
-const probeOfAll = ({ self, state, checker, tracker, ipfs, remoteReplicas: others }: ObserverDeps): ReplicaProbe => ({
-  status: (peer, cid, to) => (peer === self ? tracker.status(cid, to) : others.status(peer, cid, to)),
-  pinsRoot: (peer, cid, to) => (peer === self ? isRootPinned(ipfs, cid, to) : others.pinsRoot(peer, cid, to)),
-  async read(peer, request, to) {
-    if (peer !== self) return others.read(peer, request, to)
-    try {
-      return await readOwnReplica({ state, checker }, request, to)
-    } catch {
-      to.signal?.throwIfAborted()
-      return 'unknown'
-    }
-  },
-})
-
-/** The observed state: the single source of truth for which peers hold a pin in IPFS (docs/internals/replication.md). */
+/**
+ * Answers "who has it?" for the whole peer: `ask` about some CIDs, `survey` all pins, or wait with `whenPinned`. `verdicts`
+ * judges the answers (docs/internals/replication.md#asking-the-peers).
+ */
 export class ReplicaObserver {
+  /** Asks one peer. */
+  readonly probe: Probe
+  readonly verdicts: Verdicts
   readonly reporter: Reporter
   readonly guard: ReplicaGuard
   readonly departureReads: DepartureReads
@@ -112,7 +107,9 @@ export class ReplicaObserver {
     this.#deps = deps
     this.lastConfirmed = deps.lastConfirmed
     this.reporter = new Reporter({ ...deps, appliedIndex: () => log.appliedIndex(), role: () => this.#role() })
-    const probe = probeOfAll(deps)
+    const probe = new Probe(deps)
+    this.probe = probe
+    this.verdicts = new Verdicts(deps)
     const members = () => this.#members()
     this.guard = new ReplicaGuard({ self, members, probe, reports, identity, adminStates, policy, clock })
     this.departureReads = new DepartureReads(this.guard, clock)
@@ -121,7 +118,7 @@ export class ReplicaObserver {
     this.#surveyDeps = {
       state,
       suspects: new Suspects(state),
-      status: probe.status,
+      probe,
       isExcused: (peer, pin) => this.isExcused(peer, pin),
       policy,
       clock,
@@ -132,9 +129,15 @@ export class ReplicaObserver {
     log.onChange((changes) => this.#apply(changes))
   }
 
-  /** Answers a peer that is about to give up a replica. */
-  readHere(request: ReadRequest, options: AbortOptions): Promise<ReadResult> {
-    return readOwnReplica(this.#deps, request, options)
+  /** Begins a series of questions about some CIDs. */
+  ask(options: AbortOptions): Inquiry {
+    const { self, clock, logger } = this.#deps
+    return new Inquiry({ self, probe: this.probe, clock, logger }, options)
+  }
+
+  /** Resolves when enough of the peers have pinned a CID, or when too few of them are going to. */
+  whenPinned(wait: Wait, signal: AbortSignal): Promise<Waited> {
+    return awaitPinned(this.probe, this.#deps.clock, wait, signal)
   }
 
   /** The most recently collected replica report of each member. */

@@ -9,11 +9,11 @@ import {
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
-import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import type { CidSet } from '@cluster/pinset'
 import { callAll, yieldToEventLoop } from '@cluster/runtime'
 import type { FailureDomains } from './domains.ts'
 import { adjustForUnknownMembers, type ObservedPin, type ReplicaState } from './observed.ts'
+import type { Probe } from './probe.ts'
 import { type Report, stateOfStatus } from './report.ts'
 import { type HealthyPeers, isSuspect, needsReplicas, type Suspects } from './suspects.ts'
 
@@ -27,8 +27,7 @@ const SORTED_MAX = 20_000
 export interface SurveyDeps {
   readonly state: StateReader
   readonly suspects: Suspects
-  /** Requests a pin's status from a peer. Also accepts the local peer's ID. */
-  readonly status: RemotePeers['status']
+  readonly probe: Pick<Probe, 'status'>
   readonly isExcused: (peer: PeerId, pin: Pin) => boolean
   readonly policy: ConsensusPolicy
   readonly clock: Clock
@@ -164,11 +163,12 @@ export class Survey implements Disposable {
    * problems, and may predate the pin. So the pin's absence from a report does not prove that the peer has it.
    */
   async #requery(pin: Pin, replicas: Map<PeerId, ReplicaState>): Promise<void> {
-    const { status, clock } = this.#deps
+    const { probe, clock } = this.#deps
     const unlisted = [...replicas].flatMap(([peer, state]) => (state === 'pinned' || state === 'absent' ? [peer] : []))
     for (const peer of unlisted) replicas.set(peer, 'unknown')
     const allocated = unlisted.filter((peer) => isAllocatedTo(pin, peer) && (this.#result.asksOnly ?? peer) === peer)
-    for await (const reply of callAll(allocated, (peer, to) => status(peer, pin.cid, to), { clock, ...this.#options }))
+    const ask = (peer: PeerId, to: AbortOptions) => probe.status(peer, pin.cid, to)
+    for await (const reply of callAll(allocated, ask, { clock, ...this.#options }))
       if ('value' in reply) replicas.set(reply.peer, stateOfStatus(reply.value))
   }
 

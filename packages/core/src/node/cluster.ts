@@ -7,7 +7,15 @@ import type { Features } from './wiring/features.ts'
 import type { ServiceParts } from './wiring/services/services.ts'
 
 /** What the program that runs a peer can call besides `ClusterApi`. */
-const FOR_PROGRAMS = ['conditions', 'leave', 'overviewHere', 'publishMetrics', 'unreachablePeers', 'work'] as const
+const FOR_PROGRAMS = [
+  'conditions',
+  'leave',
+  'overviewHere',
+  'publishMetrics',
+  'replicationOfPins',
+  'unreachablePeers',
+  'work',
+] as const
 type ForPrograms = Pick<
   ServiceParts['status'] & ServiceParts['placement'] & ServiceParts['monitoring'],
   (typeof FOR_PROGRAMS)[number]

@@ -1,10 +1,9 @@
 import { type AbortOptions, assertNotDiverged, ClusterError } from '@cluster/interface'
 import { PEER_CALL_NAMES } from '@cluster/interface/api'
-import type { LocalPeer } from '@cluster/peer-kit/rpc'
-import { HOLDINGS, RUN_BYTES } from '@cluster/peer-kit/rpc'
-import { encodeHoldings, firstOrphans, hasContent, historyPage, purgeHere } from '@cluster/replica'
+import type { LocalPeer, Progress, ProgressQuestion } from '@cluster/peer-kit/rpc'
+import { RUN_BYTES } from '@cluster/peer-kit/rpc'
+import { historyPage, purgeHere } from '@cluster/replica'
 import { collectLocalGarbage } from '../content/index.ts'
-import { hasContentToHandOver } from '../holds/index.ts'
 import { allPeers, ownInfo, ownLinks } from '../membership/peers/index.ts'
 import { sealBatch } from '../placement/unshared-writes.ts'
 import { register } from './register.ts'
@@ -41,7 +40,7 @@ function accountCallsOf(
 /** Implements the RPC methods that other peers call on this one. */
 export const localPeerOf = (deps: LocalPeerDeps, features: Features): LocalPeer => {
   const { gatedTracker: tracker, watchedIpfs: ipfs, blockStore: store, consensus, peers, monitoring, placement } = deps
-  const { policy, checker, needs, clock, peersDeps, undoDeps, gcDeps } = deps
+  const { policy, checker, ownHoldings, clock, peersDeps, undoDeps, gcDeps } = deps
   const collect = (options: { isForced?: boolean } & AbortOptions) =>
     policy.allowsRemoteGc
       ? collectLocalGarbage(gcDeps, options)
@@ -52,6 +51,11 @@ export const localPeerOf = (deps: LocalPeerDeps, features: Features): LocalPeer 
     const cid = cids[run.indexOf(undefined)]
     if (cid !== undefined) checker.reportBadBlock({ cid })
     return run
+  }
+  const progressOf = async (question: ProgressQuestion, options: AbortOptions): Promise<Progress> => {
+    const { cid, compare } = question
+    if (compare === undefined) return ownHoldings.progress(question, options)
+    return { status: 'queued', compared: await deps.accounts.comparer.answer({ cid, ...compare }, options) }
   }
   return {
     id(options) {
@@ -77,30 +81,16 @@ export const localPeerOf = (deps: LocalPeerDeps, features: Features): LocalPeer 
     watchMetrics: (request, options) => monitoring.hub.watch(request, options),
     version: async () => ({ version: deps.version }),
     clusterId: async () => consensus.status().cluster,
-    status: (cid, options) => tracker.status(cid, options),
     statusAll: (filter, options) => tracker.statusAll(filter, options),
     recover: (cid, options) => tracker.recover(cid, options),
     recoverAllLocal: (options) => tracker.recoverAll(options),
     pullBlocks,
     blockGet: async (cid, options) => (await pullBlocks({ cids: [cid], bytesMax: 0 }, options))[0] ?? new Uint8Array(),
     blockOwners: (cid, options) => deps.publishing.ownersOf(cid, options),
-    async storesWhole(cid, options) {
-      const pin = await deps.gatedPinset.get(cid)
-      return pin !== undefined && hasContentToHandOver({ ipfs, checker, needs }, pin, options)
-    },
-    async holdings(cids, options) {
-      const holdings = await encodeHoldings((cid) => tracker.holding(cid, options), cids)
-      // Dial the caller's IPFS node too, since it may be unable to dial this one, for example because of a NAT.
-      if (holdings.some((holding) => HOLDINGS[holding] !== 'none')) void deps.links.connectTo(options.from)
-      return holdings
-    },
-    orphans: (options) => firstOrphans(deps.adoption, options),
-    hasContent: (wanted, options) => hasContent(undoDeps, wanted, options),
-    readReplica: (request, options) => deps.replicas.readHere(request, options),
     repoGcLocal: collect,
     repoGcForced: (options) => collect({ ...options, isForced: true }),
     ...accountCallsOf(deps),
-    progress: (questions, options) => deps.accounts.progress.report(questions, options),
+    progress: (questions, options) => Promise.all(questions.map((question) => progressOf(question, options))),
     webhooks: async (question) => deps.host.webhooks?.(question) ?? '',
     pinSizes: (cids) => deps.capacity.sizes.answer(cids),
     blockStream: (blocks, options) => store.storeStream(blocks, options),
@@ -108,6 +98,7 @@ export const localPeerOf = (deps: LocalPeerDeps, features: Features): LocalPeer 
     purge: (operation, options) => purgeHere(undoDeps, operation, options),
     sealBatch: (options) => sealBatch({ policy, clock }, options),
     ...register(['storeAll', 'missingBlocks', 'beginUpload', 'storeBatch', 'completeDags', 'endUpload'], [store]),
+    ...register(['status', 'holdings', 'storesWhole', 'orphans', 'hasContent', 'readReplica'], [ownHoldings]),
     ...register(['repoStat', 'swarmPeers'], [ipfs]),
     ...register(PEER_CALL_NAMES, features, 'Here'),
     ...consensus.service,

@@ -14,7 +14,7 @@ import type { ConsensusPolicy, PartSettings, Reads, Writes } from '@cluster/peer
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { FailureLog, RemotePeers } from '@cluster/peer-kit/rpc'
 import type { ChangeFeed } from '@cluster/pinset'
-import type { Capacity, ControlledTracker, History, Orphans, PinNeeds, ReplicaChecker } from '@cluster/replica'
+import type { Capacity, ControlledTracker, History, PinNeeds } from '@cluster/replica'
 import type { ReplicaObserver } from '../holdings/observer.ts'
 import type { UpDeps } from '../holdings/up.ts'
 import type { AdminStates, Connectivity, PeerService } from '../membership/peers/index.ts'
@@ -49,11 +49,10 @@ export interface MoveDeps extends AllocationDeps {
   readonly policy: ConsensusPolicy
   readonly consensus: Reads & Writes
   readonly replicas: ReplicaObserver
-  readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
   readonly needs: PinNeeds
   readonly versions: Versions
   readonly ipfs: Pick<IpfsPort, 'blockGet' | 'pinLsCid' | 'repoStat'>
-  readonly remote: Pick<RemotePeers, 'id' | 'blockGet' | 'storesWhole' | 'repoStat'>
+  readonly remote: Pick<RemotePeers, 'id' | 'repoStat'>
 }
 
 /** For removing peers, too. */
@@ -62,11 +61,9 @@ export interface PlacementDeps extends MoveDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters' | 'isTrusted' | 'remove' | 'removalRefusal'>
   readonly peers: Pick<PeerService, 'indirectLinks'>
   readonly addresses: Pick<PeerAddresses, 'forget'>
-  readonly remote: MoveDeps['remote'] &
-    Pick<RemotePeers, 'replicaReport' | 'holdings' | 'orphans' | 'status' | 'sealBatch'>
-  readonly tracker: Pick<ControlledTracker, 'pause' | 'holding'>
+  readonly remote: MoveDeps['remote'] & Pick<RemotePeers, 'sealBatch'>
+  readonly tracker: Pick<ControlledTracker, 'pause'>
   readonly history: Pick<History, 'gracePeriods' | 'flush' | 'gap'>
-  readonly orphans: Orphans | undefined
   readonly changes: Pick<ChangeFeed, 'read'>
   readonly failureLog: FailureLog
   /** Waits until the uploads that this peer has accepted are in the pinset. Returns false if some still are not. */

@@ -10,8 +10,7 @@ import {
   PinType,
   pinOf,
 } from '@cluster/interface'
-import { callOrDefault, HOLDINGS_MAX, ORPHANS_MAX } from '@cluster/peer-kit/rpc'
-import { firstOrphans, sourcesOf } from '@cluster/replica'
+import { ORPHANS_MAX } from '@cluster/peer-kit/rpc'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import type { ObservedPin } from '../holdings/observed.ts'
 import type { PlacementDeps } from './deps.ts'
@@ -65,16 +64,14 @@ export async function keptOnlyBy(
 }
 
 async function orphansOf(
-  { self, orphans, remote, isConnected, clock }: PlacementDeps,
+  { self, replicas, isConnected, clock }: PlacementDeps,
   peer: PeerId,
   timeoutMs: number,
   options: AbortOptions,
 ): Promise<{ cids: readonly CidText[]; doubt?: string }> {
   if (peer !== self && !isConnected(peer)) return { cids: [] }
   try {
-    const cids = await within(clock, timeoutMs, options, (to) =>
-      peer === self ? firstOrphans(orphans, to) : callOrDefault(remote, 'orphans', peer, to),
-    )
+    const cids = await within(clock, timeoutMs, options, (to) => replicas.probe.orphans(peer, to))
     const doubt = `it has ${ORPHANS_MAX} orphans or more, which is too many to check: \`pin import\` its orphans.txt, or remove them`
     return cids.length < ORPHANS_MAX ? { cids } : { cids, doubt }
   } catch (err) {
@@ -90,32 +87,14 @@ async function* keptBy(
   orphans: readonly CidText[],
   options: AbortOptions,
 ): AsyncGenerator<readonly Pin[]> {
-  const { self, history, tracker, replicas } = deps
+  const { history, replicas } = deps
   const others = replicas.guard.staying(peer).filter((other) => !replicas.guard.sharesNode(other, peer))
-  const sources = sourcesOf({ ...deps, members: () => others })
-  const signal = options.signal ?? new AbortController().signal
-  const silent = new Set<PeerId>()
-
-  /** Returns undefined if the holder does not answer. */
-  const heldBy = async (holder: PeerId, pins: readonly Pin[]): Promise<readonly Pin[] | undefined> => {
-    if (pins.length === 0) return []
-    if (silent.has(holder)) return undefined
-    const cids = pins.map(({ cid }) => cid)
-    try {
-      const holdings = await (holder === self
-        ? Promise.all(cids.map((cid) => tracker.holding(cid, options)))
-        : sources.holdings(holder, cids, { signal }))
-      return pins.filter(({ maxDepth }, i) => holdings[i] === 'pin' || (holdings[i] === 'root' && maxDepth === 0))
-    } catch (err) {
-      signal.throwIfAborted()
-      deps.logger.debug('cannot find out what a peer keeps outside the pinset', { peer: holder, err })
-      silent.add(holder)
-      return undefined
-    }
-  }
+  const inquiry = replicas.ask(options)
+  const has = ({ maxDepth }: Pin, answer: string | undefined) =>
+    answer === 'pin' || (answer === 'root' && maxDepth === 0)
   const located = async (pins: readonly Pin[]): Promise<readonly Pin[]> => {
-    const held = await Promise.all(others.map((other) => heldBy(other, pins)))
-    return pins.map((pin) => ({ ...pin, allocations: others.filter((_, i) => held[i]?.includes(pin)) }))
+    const answers = await inquiry.stored(pins, others)
+    return pins.map((pin, i) => ({ ...pin, allocations: others.filter((other) => has(pin, answers[i]?.get(other))) }))
   }
 
   await history.flush()
@@ -123,12 +102,9 @@ async function* keptBy(
     const pins = chunk.flatMap(([cid, { type, maxDepth }]) =>
       type === PinType.meta ? [] : { ...pinOf(cid), maxDepth },
     )
-    for (const batch of batchesOf(pins)) yield await located((await heldBy(peer, batch)) ?? batch)
+    const answers = (await inquiry.stored(pins, [peer])).map((each) => each.get(peer))
+    yield await located(pins.filter((pin, i) => answers[i] === 'silent' || has(pin, answers[i])))
   }
   const rest = orphans.filter((cid) => history.gracePeriods.getPinned(cid) === undefined)
-  for (const batch of batchesOf(rest.map((cid) => pinOf(cid)))) yield await located(batch)
-}
-
-function* batchesOf(pins: readonly Pin[]): Generator<readonly Pin[]> {
-  for (let at = 0; at < pins.length; at += HOLDINGS_MAX) yield pins.slice(at, at + HOLDINGS_MAX)
+  yield await located(rest.map((cid) => pinOf(cid)))
 }

@@ -5,22 +5,28 @@ import {
   isAllocatedTo,
   isUnderReplicated,
   type Logger,
+  type PeerSet,
   type Pin,
   PinType,
   type ReplicaCount,
-  replicationOf,
+  type StateReader,
 } from '@cluster/interface'
-import { DAG_READ_TIMEOUT_MS, partsOf } from '@cluster/peer-kit'
+import { type ConsensusPolicy, DAG_READ_TIMEOUT_MS, partsOf } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { within } from '@cluster/runtime'
 import { adjustForUnknownMembers, countOf, observedReplication, type ReplicaState } from '../holdings/observed.ts'
+import type { ReplicaObserver } from '../holdings/observer.ts'
 import { stateOfStatus } from '../holdings/report.ts'
 import { needsReplicas } from '../holdings/suspects.ts'
-import type { AdminStates } from '../membership/peers/index.ts'
+import type { AdminStates, PeerNames } from '../membership/peers/index.ts'
 import type { HealthMonitor } from './health.ts'
-import { type ReplicationDeps, replicationByStatus } from './replication.ts'
 
-export interface PinCountDeps extends ReplicationDeps {
+export interface PinCountDeps {
+  readonly policy: ConsensusPolicy
+  readonly state: StateReader
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly peerNames: Pick<PeerNames, 'nameOf'>
+  readonly replicas: ReplicaObserver
   readonly adminStates: AdminStates
   readonly ipfs: Pick<IpfsPort, 'blockGet'>
   readonly clock: Clock
@@ -40,7 +46,7 @@ export async function withReplicas(
   if (pin === undefined || !deps.policy.showsOtherPeers) return info
   const counts: Counts =
     pin.type === PinType.meta ? await weakestShard(deps, pin, options) : { replicas: countByStatus(deps, pin, info) }
-  if (needsReplicas(pin)) counts.replication = replicationByStatus(deps, pin, info)
+  if (needsReplicas(pin)) counts.replication = deps.replicas.verdicts.byStatus(pin, info)
   if (counts.replicas && isUnderReplicated(counts.replicas) !== health.wasUnderReplicated(info)) health.soon()
   return { ...info, ...counts }
 }
@@ -93,7 +99,7 @@ async function weakestShard(deps: PinCountDeps, meta: Pin, options: AbortOptions
   const weakest = async (cids: readonly string[]): Promise<Counts> => {
     const pins = (await Promise.all(cids.map((cid) => state.get(cid)))).filter((pin) => pin !== undefined)
     if (pins.length < cids.length) {
-      const replication = replicationOf(meta.replicationFactorMin, [])
+      const replication = observedReplication({ pin: meta, replicas: new Map() })
       return { replicas: { confirmed: 0, required: replication.required }, replication }
     }
     const observed = await survey.observe(pins)

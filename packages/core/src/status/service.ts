@@ -13,6 +13,7 @@ import {
   type Pin,
   type PinExplanation,
   type ReplicaHealth,
+  type Replication,
   type StateAge,
   type StatusFilter,
   TrackerStatus,
@@ -30,7 +31,7 @@ import { untilKnown } from './first-sync.ts'
 import { type HealthDeps, HealthMonitor } from './health.ts'
 import { Overview, type OverviewDeps } from './overview.ts'
 import { type PinCountDeps, withReplicas, withReplicasIfUnder } from './pin-count.ts'
-import { isReplicatedOnTrusted, withReplication } from './replication.ts'
+import { withReplication } from './replication.ts'
 import { recoverAll, recoverCid, statusAll, statusOfCid } from './status.ts'
 
 export type StatusDeps = ExplainDeps &
@@ -44,6 +45,11 @@ export type StatusDeps = ExplainDeps &
     readonly monitoring: Pick<MonitorService, 'expiryAlerts'>
     readonly placement: Pick<Placement, 'repair' | 'repairAll' | 'reconciler'>
   }
+
+interface PinReplication extends Replication {
+  /** The peers that have failed to pin it. */
+  readonly failed: readonly PeerId[]
+}
 
 /** Reports on pins, peers and the whole cluster, and retries what has failed. */
 export class StatusService {
@@ -105,7 +111,24 @@ export class StatusService {
 
   /** Whether enough peers hold the pin. If it is allocated to any trusted peers, those must hold it too. */
   async isReplicated(pin: Pin, options: AbortOptions): Promise<boolean> {
-    return isReplicatedOnTrusted(this.#deps, pin, await statusOfCid(this.#deps, pin.cid, options))
+    return this.#deps.replicas.verdicts.isReplicatedOnTrusted(pin, await statusOfCid(this.#deps, pin.cid, options))
+  }
+
+  /** Judges many pins with one call per peer, for webhooks. Sharded content has no replicas of its own: use `status`. */
+  async replicationOfPins(pins: readonly Pin[], options: AbortOptions): Promise<readonly PinReplication[]> {
+    const { replicas } = this.#deps
+    const reachable = replicas.verdicts.reachable('connected')
+    const all = await replicas.ask(options).reported(
+      pins.map((pin) => ({
+        question: { cid: pin.cid, mode: pin.mode, since: pin.timestamp },
+        peers: replicas.verdicts.expectedPeers(pin).filter((peer) => reachable.has(peer)),
+      })),
+    )
+    return pins.map((pin, i) => {
+      const answers = all[i] ?? new Map<PeerId, never>()
+      const failed = [...answers].flatMap(([peer, { status }]) => (status === 'failed' ? peer : []))
+      return { ...replicas.verdicts.byProgress(pin, answers), failed: failed.sort() }
+    })
   }
 
   async recover(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {

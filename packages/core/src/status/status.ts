@@ -26,6 +26,7 @@ import { streamWhileResponsive } from '@cluster/peer-kit/rpc'
 import { CidSet } from '@cluster/pinset'
 import type { ControlledTracker } from '@cluster/replica'
 import { callAll } from '@cluster/runtime'
+import type { ReplicaObserver } from '../holdings/observer.ts'
 import { decodePing, type PeerNames } from '../membership/peers/index.ts'
 import type { SlowPeers } from './slow-peers.ts'
 import { mergeStatuses, type StatusStream } from './status-merge.ts'
@@ -36,7 +37,8 @@ export interface StatusQueryDeps {
   readonly state: StateReader
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover' | 'recoverAll'>
-  readonly remote: Pick<RemotePeers, 'status' | 'statusAll' | 'recover' | 'recoverAllLocal' | 'version'>
+  readonly remote: Pick<RemotePeers, 'statusAll' | 'recover' | 'recoverAllLocal' | 'version'>
+  readonly replicas: Pick<ReplicaObserver, 'probe'>
   readonly ipfs: Pick<IpfsPort, 'blockGet'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
@@ -76,8 +78,8 @@ export async function statusOfCid(
   options: LocalOption = {},
 ): Promise<GlobalPinInfo> {
   if (options.local) return globalOf([await deps.tracker.status(cid, options)])
-  const request = requestStatus(deps, cid)
-  const call: Query['call'] = (peer, to) => deps.slowPeers.call(peer, to, (limited) => request(peer, limited))
+  const call: Query['call'] = (peer, to) =>
+    deps.slowPeers.call(peer, to, (limited) => deps.replicas.probe.status(peer, cid, limited))
   return gather(deps, cid, { ...options, select: allocatedTo, call })
 }
 
@@ -86,13 +88,8 @@ export async function statusOfCid(
  */
 export function statusOnAll(deps: StatusQueryDeps, cid: CidText, options: AbortOptions = {}): Promise<GlobalPinInfo> {
   const select: SelectPeers = (pin, members) => [...new Set([...members, ...allocatedTo(pin, members)])]
-  return gather(deps, cid, { ...options, select, call: requestStatus(deps, cid) })
+  return gather(deps, cid, { ...options, select, call: (peer, to) => deps.replicas.probe.status(peer, cid, to) })
 }
-
-const requestStatus =
-  ({ tracker, remote, self }: StatusQueryDeps, cid: CidText): Query['call'] =>
-  (peer, to) =>
-    peer === self ? tracker.status(cid, to) : remote.status(peer, cid, to)
 
 /** Makes peers retry a failed or missing pin, and returns the resulting statuses. */
 export async function recoverCid(

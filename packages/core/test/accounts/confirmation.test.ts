@@ -146,6 +146,6 @@ it('the root is not read for a quota while it is being repaired', async () => {
   ipfs.blocks.set(cid, dagPb.encode({ Data: Uint8Array.of(1), Links: [] }))
   vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 0, bytes: 0, repaired: 0, bad: 1, why: 'corrupt' })
   await reaches(alice, (await alice.requests.create({ cid })).id, 'failed')
-  const answers = await internals.accounts.progress.report([{ cid, mode: 'recursive', size: 'bound' }], {})
+  const answers = [await internals.ownHoldings.progress({ cid, mode: 'recursive', size: 'bound' }, {})]
   expect(answers).toEqual([{ status: expect.any(String) }])
 })

@@ -1,10 +1,11 @@
 import { ClusterError, type PeerId } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { goMembers, holdingsOf, lacking } from '../../../peer-kit/src/rpc/fallbacks.ts'
+import { goMembers, lacking } from '../../../peer-kit/src/rpc/fallbacks.ts'
 import type { Records } from '../../../peer-kit/src/rpc/member-records.ts'
 import type { Release } from '../../../peer-kit/src/rpc/release.ts'
 import { createRemotePeers, type PeerClient } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
+import { Probe } from '../../src/holdings/probe.ts'
 import { remotePeersOf } from '../support/compose.ts'
 
 const GO = { 'PinTracker.Status': { status: 0 } }
@@ -131,11 +132,12 @@ it('uses the record of a connected member that does not respond', async () => {
 })
 
 it('falls back before a member has been asked, and afterwards sends it no call that it lacks', async () => {
-  const { remote, calls, connect } = await start({ a: 'go' })
-  expect(await holdingsOf(remote, 'a', ['cid'], {})).toEqual(['none'])
+  const { remote, calls, connect, deps } = await start({ a: 'go' })
+  const probe = new Probe({ self: 'self', remote, clock: deps.clock })
+  expect(await probe.holdings('a', ['cid'], {})).toEqual([undefined])
   await connect('a', 'go')
   calls.length = 0
-  expect([await holdingsOf(remote, 'a', ['cid'], {}), calls]).toEqual([['none'], ['a PinTracker.Status']])
+  expect([await probe.holdings('a', ['cid'], {}), calls]).toEqual([[undefined], ['a PinTracker.Status']])
 })
 
 it('names the Go members, also if they are down, and leaves out unknown ones', async () => {

@@ -124,8 +124,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 97,
     edits: [
       {
-        file: 'accounts/leader/observe.ts',
-        right: 'replicationOf(request.replicationFactorMin,',
+        file: 'holdings/verdicts.ts',
+        right: 'replicationOf(request.minimum,',
         wrong: 'replicationOf(1,',
       },
     ],
@@ -278,7 +278,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 1162,
     edits: [
       {
-        file: 'holdings/own-replica.ts',
+        file: 'holdings/own-holdings.ts',
         right: 'const stored = await state.get(pin.cid)',
         wrong: "return 'intact'\nconst stored = undefined",
       },

@@ -3,19 +3,10 @@
  * refuses a call, as in crdt mode, or has not been asked for its release yet.
  */
 
-import {
-  type AbortOptions,
-  type CidText,
-  type Clock,
-  ClusterError,
-  type PeerId,
-  type RepoGc,
-  TrackerStatus,
-} from '@cluster/interface'
+import { type AbortOptions, type CidText, type Clock, ClusterError, type PeerId, type RepoGc } from '@cluster/interface'
 import { emptyOverview, type PeerHealthFacts } from '@cluster/interface/health'
 import { ifSupported, lacksMethod, NOT_FOUND } from '@cluster/rpc'
 import { callAll, PEER_TIMEOUT_MS, within, withMethods } from '@cluster/runtime'
-import { HOLDINGS, type Holding, lookUpHoldings } from './holdings.ts'
 import type { MemberReleases } from './member-releases.ts'
 import type { PeerLinks } from './peer-links.ts'
 import { accountsVersionOf } from './release.ts'
@@ -64,10 +55,13 @@ const DEFAULTS = {
   blockOwners: 'unsupported',
   hasContent: 'unsupported',
   holdings: 'unsupported',
+  progress: 'unsupported',
   pullBlocks: 'unsupported',
   purge: 'unsupported',
   readReplica: 'unsupported',
   sealBatch: 'unsupported',
+  // Only a peer that does not trust this one refuses it.
+  status: 'unsupported',
 } as const satisfies Partial<Record<keyof RemotePeers, unknown>>
 
 const RELEASE_TIMEOUT_MS = 2_000
@@ -153,23 +147,6 @@ export async function linksOf(
     ipfs: own?.ipfs.id === undefined || own.ipfs.error !== '' ? undefined : { id: own.ipfs.id, swarm: await swarm },
     isChecked: true,
   }
-}
-
-/**
- * How much of each DAG a peer has. Of a Go peer, only the pins that are allocated to it are found. The result is empty
- * if the peer does not trust this one.
- */
-export async function holdingsOf(
-  remote: Remote<'holdings' | 'status'>,
-  peer: PeerId,
-  cids: readonly CidText[],
-  options: AbortOptions,
-): Promise<readonly Holding[]> {
-  const bytes = await ifSupported(remote.holdings(peer, cids, options))
-  if (bytes !== undefined) return Array.from(bytes, (byte) => HOLDINGS[byte] ?? 'none')
-  const holding = async (cid: CidText): Promise<Holding> =>
-    (await remote.status(peer, cid, options)).status === TrackerStatus.pinned ? 'pin' : 'none'
-  return (await ifSupported(lookUpHoldings(cids, holding))) ?? []
 }
 
 /** The sizes that a peer knows of whole DAGs. A Go peer knows none. */

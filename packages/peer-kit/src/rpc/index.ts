@@ -5,7 +5,6 @@ export {
   collectGarbageOn,
   dagSizesOn,
   goMembers,
-  holdingsOf,
   isPreparedBy,
   linksOf,
   overviewOf,
@@ -13,7 +12,7 @@ export {
   withReleases,
 } from './fallbacks.ts'
 export type { HistoryPage, HistoryRequest } from './history.ts'
-export { HOLDINGS, HOLDINGS_MAX, type Holding, lookUpHoldings } from './holdings.ts'
+export { HOLDINGS, HOLDINGS_MAX, type Holding } from './holdings.ts'
 export { memberNodes, NODE_KINDS, type NodeKind, queryNode, wasPrivate } from './member-nodes.ts'
 export type { MemberRecords, MemberRecordsDeps, RecordStore } from './member-records.ts'
 export { MemberReleases, RELEASES_FILE } from './member-releases.ts'
@@ -26,7 +25,7 @@ export { RUN_BYTES } from './pull.ts'
 export { recordsFile } from './records-file.ts'
 export { accountsVersionOf, RELEASES, type Release } from './release.ts'
 export type { LocalOption, LocalPeer, RemotePeers } from './remote-peers.ts'
-export type { ReadRequest, ReadResult } from './replica-read.ts'
+export type { ContentRequest, ReadRequest, ReadResult } from './replica-read.ts'
 export {
   DEVIATIONS,
   type Deviation,

@@ -6,6 +6,7 @@ export type ReadRequest = z.infer<typeof readRequest>
 
 /** With `isDryRun`, no pin follows, so a running collection need not keep the content. */
 export const contentRequest = readRequest.omit({ isWhole: true }).extend({ isDryRun: z.boolean().optional() })
+export type ContentRequest = z.infer<typeof contentRequest>
 
 /** `damaged`: the peer has begun a repair. `unknown`: it could not read, or does not have that pin. */
 export const readResult = z.enum(['intact', 'reading', 'damaged', 'unknown']).catch('unknown')

@@ -2,7 +2,6 @@ import type { Clock, ConsensusSession, Logger, PeerId, PeerSet } from '@cluster/
 import type { ConsensusPolicy, Reads } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
-import type { Collections, ReplicaChecker } from '../blocks/index.ts'
 import type { Capacity } from '../capacity/capacity.ts'
 import type { ControlledTracker } from '../tracker/controlled-tracker.ts'
 import type { History } from './history.ts'
@@ -13,11 +12,8 @@ export interface UndoDeps {
   readonly history: History
   readonly consensus: Reads & Pick<ConsensusSession, 'accountLog' | 'divergence' | 'stateAge' | 'status'>
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters'>
-  readonly remote: Pick<RemotePeers, 'hasContent' | 'history' | 'holdings' | 'purge' | 'releaseOf' | 'version'>
-  readonly tracker: Pick<ControlledTracker, 'holding' | 'released'>
-  readonly checker: Pick<ReplicaChecker, 'check'>
-  readonly collections: Pick<Collections, 'protect'>
-  readonly peerNames: { nameOf(peer: PeerId): string | undefined }
+  readonly remote: Pick<RemotePeers, 'history' | 'purge' | 'releaseOf' | 'version'>
+  readonly tracker: Pick<ControlledTracker, 'released'>
   readonly capacity: Pick<Capacity, 'sizes' | 'own'>
   readonly ipfs: Pick<IpfsPort, 'blockGet'>
   readonly clock: Clock

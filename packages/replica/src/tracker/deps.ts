@@ -14,11 +14,11 @@ import type {
 } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import type { GuardedIpfs } from '@cluster/peer-kit/ipfs'
+import type { Holding } from '@cluster/peer-kit/rpc'
 import type { TrackerConfig } from './config.ts'
 import type { Ledger } from './ledger.ts'
 import type { Outcome } from './run.ts'
 import type { Refusal } from './search-text.ts'
-import type { MemberHoldings } from './sources.ts'
 
 interface Identity {
   readonly peername: string
@@ -88,7 +88,11 @@ export interface PinNeeds {
 }
 
 /** The other members, as sources of content. */
-export interface Sources extends MemberHoldings {
+export interface Sources {
+  /** The members in the order in which to ask them. */
+  members(): readonly PeerId[]
+  /** Asks `peer` how much of each CID's DAG it has. An answer is undefined if it cannot tell. Throws if the call fails. */
+  holdings(peer: PeerId, cids: readonly CidText[], options: AbortOptions): Promise<readonly (Holding | undefined)[]>
   /** Makes IPFS request blocks from the node of `peer`. Resolves to false if it already does. Never rejects. */
   connect(peer: PeerId, options?: AbortOptions): Promise<boolean>
   /** Asks `peer` for the sizes that it knows of whole DAGs. */

@@ -1,13 +1,6 @@
 import type { Operations } from '@cluster/interface'
 import { type Clock, ClusterError, type Pin, replicasIn, replicationOf } from '@cluster/interface'
-import { pause } from '@cluster/runtime'
-
-/** How long a pin may take to reach a peer and leave its queue. Once it runs, the peer's `pin_timeout` applies. */
-const START_TIMEOUT_MS = 300_000
-/** A peer may still report the error of an earlier attempt until the new pin reaches it. */
-const ERROR_TIMEOUT_MS = 10_000
-const POLL_MIN_MS = 25
-const POLL_MAX_MS = 1_000
+import { REPLICA_TIMEOUTS, replicaPolls } from '@cluster/runtime'
 
 interface WaitOptions {
   /** How many replicas to wait for. Default: one. */
@@ -32,16 +25,15 @@ export async function awaitReplicas(
   signal: AbortSignal,
   { copies = 1, start = clock.monotonic(), maxMs = Number.POSITIVE_INFINITY, onPending, isExempt }: WaitOptions = {},
 ): Promise<void> {
-  for (let interval = POLL_MIN_MS; ; interval = Math.min(2 * interval, POLL_MAX_MS)) {
+  for await (const poll of replicaPolls(clock, signal)) {
     const replicas = replicasIn(await api.status(pin.cid, { signal }), pin.timestamp)
-    const states = new Set(replicas.map(({ state }) => state))
     const { confirmed, required } = replicationOf(Math.max(copies, 1), replicas)
     if (confirmed >= required) return
-    if (interval === POLL_MIN_MS && (await isExempt?.())) return
+    if (poll === 0 && (await isExempt?.())) return
     const waited = clock.monotonic() - start
-    const timeout = states.has('queued') ? START_TIMEOUT_MS : ERROR_TIMEOUT_MS
-    if (waited >= maxMs || (!states.has('pinning') && waited >= timeout)) {
-      if (waited >= maxMs && (states.has('pinning') || states.has('queued'))) onPending?.()
+    const timeouts = replicas.map(({ state }) => (state === 'pinned' ? 0 : REPLICA_TIMEOUTS[state]))
+    if (waited >= Math.min(maxMs, Math.max(REPLICA_TIMEOUTS.failed, ...timeouts))) {
+      if (waited >= maxMs && replicas.some(({ state }) => state === 'pinning' || state === 'queued')) onPending?.()
       const faults = replicas.map(({ name, state, error }) => `${name}: ${error || state}`).join('; ')
       const why =
         confirmed === 0
@@ -49,6 +41,5 @@ export async function awaitReplicas(
           : `${pin.cid} is in the pinset, but has only ${confirmed} of ${required} required copies (${faults}). Keep the original until these peers are repaired`
       throw new ClusterError('IPFS_FAILED', { why })
     }
-    await pause(clock, interval, signal)
   }
 }

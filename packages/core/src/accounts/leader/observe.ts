@@ -1,21 +1,10 @@
 import { type CommandOf, type StoredRequest, targetOf } from '@cluster/accounts'
-import {
-  type AbortOptions,
-  ADMIN_ACCOUNT,
-  isEverywhere,
-  type PeerId,
-  type Pin,
-  PinType,
-  type Replica,
-  type Replication,
-  replicationOf,
-} from '@cluster/interface'
+import { type AbortOptions, ADMIN_ACCOUNT, type PeerId, type Pin, PinType, type Replication } from '@cluster/interface'
 import { isRaw, isSizedByRoot } from '@cluster/peer-kit'
 import type { Progress, ProgressQuestion } from '@cluster/peer-kit/rpc'
 import { within } from '@cluster/runtime'
-import { decodePing } from '../../membership/peers/index.ts'
+import type { Inquiry } from '../../holdings/inquiry.ts'
 import type { AccountDeps } from '../deps.ts'
-import type { ProgressReporter } from '../progress.ts'
 import { ageOf } from './request-age.ts'
 
 const TIMEOUT_MS = 5_000
@@ -44,44 +33,51 @@ export interface Pending {
   readonly reads: Reads
 }
 
-interface Watched extends Pending {
+interface Asked extends Pending {
   readonly pin: Pin
   readonly ageMs: number
   /** Whether the size has yet to be checked against a quota. */
   readonly checksQuota: boolean
   /** Including those that are down. */
   readonly allocated: readonly PeerId[]
-  readonly answers: Map<PeerId, Progress>
-  /** The IPFS node of each member that is up. */
-  readonly nodes: ReadonlyMap<PeerId, PeerId | undefined>
+}
+
+interface Watched extends Asked {
+  readonly answers: ReadonlyMap<PeerId, Progress>
+  readonly status: Replication['status']
 }
 
 /** Asks the allocated peers about requests, and returns the reports for those whose status or size has changed. */
 export async function observe(
   deps: AccountDeps,
-  reporter: ProgressReporter,
   pending: readonly Pending[],
   options: AbortOptions,
 ): Promise<readonly Report[]> {
-  const { self, state, store, peerSet, monitor } = deps
-  const live = peerSet.storagePeers().filter((peer) => peer === self || deps.placement.isUp(peer))
-  const nodes = new Map(live.map((peer) => [peer, decodePing(monitor.latestOf('ping', peer)?.value).ipfsId]))
+  const { state, store, replicas } = deps
   const findings = new Map<StoredRequest, Finding>()
-  const asked: [Watched, readonly PeerId[]][] = []
+  const asked: Asked[] = []
   for (const { request, reads } of pending) {
     const pin = await state.get(targetOf(request).cid)
     if (pin?.type === PinType.meta) findings.set(request, await ofSharded(deps, request, options))
     if (pin?.type !== PinType.data) continue
     const checksQuota = !request.isSizeFinal && store.find(request.account)?.quota.bytes !== undefined
-    const allocated = isEverywhere(pin) ? peerSet.storagePeers() : pin.allocations
-    asked.push([
-      { request, reads, pin, ageMs: ageOf(deps, request), checksQuota, allocated, answers: new Map(), nodes },
-      live.filter((peer) => allocated.includes(peer)),
-    ])
+    const allocated = replicas.verdicts.expectedPeers(pin)
+    asked.push({ request, reads, pin, ageMs: ageOf(deps, request), checksQuota, allocated })
   }
-  await ask(deps, reporter, asked, ({ checksQuota }) => (checksQuota ? 'bound' : undefined), options)
-  const all = asked.map(([watched]) => watched)
-  const confirmed = await confirm(deps, reporter, all, options)
+  const inquiry = replicas.ask(options)
+  const up = replicas.verdicts.reachable('up')
+  const reported = await inquiry.reported(
+    asked.map(({ request, checksQuota, allocated }) => ({
+      question: questionOf(request, checksQuota ? 'bound' : undefined),
+      peers: allocated.filter((peer) => up.has(peer)),
+    })),
+  )
+  const all = asked.map((each, i): Watched => {
+    const answers = reported[i] ?? new Map<PeerId, Progress>()
+    const rules = { minimum: each.request.replicationFactorMin, ageMs: each.ageMs }
+    return { ...each, answers, status: replicas.verdicts.byProgress(each.pin, answers, rules).status }
+  })
+  const confirmed = await confirm(inquiry, all)
   for (const watched of all) findings.set(watched.request, findingOf(watched, confirmed.get(watched)))
   return [...findings].flatMap(([{ account, id, replicationFactorMin, ...known }, finding]): Report[] => {
     const isNew =
@@ -114,86 +110,32 @@ function admit(watched: Watched): boolean {
 }
 
 /** Sizes the replicated requests, and returns the final answers for those whose size is known. */
-async function confirm(
-  deps: AccountDeps,
-  reporter: ProgressReporter,
-  all: readonly Watched[],
-  options: AbortOptions,
-): Promise<ReadonlyMap<Watched, Progress>> {
+async function confirm(inquiry: Inquiry, all: readonly Watched[]): Promise<ReadonlyMap<Watched, Progress>> {
   const confirmed = new Map<Watched, Progress>()
-  const sizing = new Map<Watched, readonly [Watched, readonly PeerId[]]>()
-  const isReplicated = (watched: Watched) => statusOf(watched) === 'pinned'
-  for (const watched of all.filter(isReplicated).filter(admit))
+  const sizing: Watched[] = []
+  for (const watched of all.filter(({ status }) => status === 'pinned').filter(admit))
     if (watched.request.isSizeFinal) confirmed.set(watched, { status: 'pinned' })
-    else sizing.set(watched, [{ ...watched, answers: new Map() }, holdersOf(watched).slice(0, 1)])
-  await ask(
-    deps,
-    reporter,
-    [...sizing.values()],
-    (watched) => (watched.checksQuota || needsRead(watched) ? 'measured' : 'declared'),
-    options,
+    else sizing.push(watched)
+  const reported = await inquiry.reported(
+    sizing.map((watched) => ({
+      question: questionOf(watched.request, watched.checksQuota || needsRead(watched) ? 'measured' : 'declared'),
+      peers: holdersOf(watched).slice(0, 1),
+    })),
   )
-  for (const [watched, [{ answers }]] of sizing) {
-    const [answer] = answers.values()
+  for (const [i, watched] of sizing.entries()) {
+    const [answer] = reported[i]?.values() ?? []
     if (answer?.sizing && answer.sizing !== 'running') confirmed.set(watched, answer)
   }
   return confirmed
 }
 
-/** Makes one call per peer. A peer that does not answer counts as unreachable. */
-async function ask(
-  { self, remote, clock, logger }: AccountDeps,
-  reporter: ProgressReporter,
-  items: readonly (readonly [Watched, readonly PeerId[]])[],
-  sizeOf: (watched: Watched) => ProgressQuestion['size'],
-  options: AbortOptions,
-): Promise<void> {
-  const byPeer = Map.groupBy(
-    items.flatMap(([watched, peers]) => peers.map((peer) => ({ peer, watched }))),
-    ({ peer }) => peer,
-  )
-  const call = async ([peer, own]: [PeerId, { watched: Watched }[]]) => {
-    const questions = own.map(({ watched }) => ({
-      account: watched.request.account,
-      cid: watched.request.cid,
-      mode: watched.request.mode,
-      isWrapped: watched.request.isWrapped,
-      size: sizeOf(watched),
-    }))
-    try {
-      const answers = await within(clock, TIMEOUT_MS, options, (to) =>
-        peer === self ? reporter.report(questions, to) : remote.progress(peer, questions, to),
-      )
-      for (const [i, answer] of answers.entries()) own[i]?.watched.answers.set(peer, answer)
-    } catch (err) {
-      options.signal?.throwIfAborted()
-      logger.debug('cannot get the progress of pins from a peer', { peer, err })
-      // A peer that is up but slow has not confirmed its replica, and must not be taken for absent.
-      for (const { watched } of own) watched.answers.set(peer, { status: 'queued' })
-    }
-  }
-  await Promise.all([...byPeer].map(call))
+function questionOf({ account, cid, mode, isWrapped }: StoredRequest, size: ProgressQuestion['size']) {
+  return { account, cid, mode, isWrapped, size }
 }
 
 /** Sorted, so that a measurement is asked of the same peer until it is done. */
 const holdersOf = ({ answers }: Watched): PeerId[] =>
   [...answers].flatMap(([peer, { status }]) => (status === 'pinned' ? peer : [])).sort()
-
-function statusOf({ request, allocated, answers, nodes, ageMs }: Watched): Replication['status'] {
-  const stateOf = (answer: Progress | undefined): Replica['state'] => {
-    if (answer === undefined || answer.isUnreachable) return 'unreachable'
-    if (answer.timeoutMs === undefined) return answer.status
-    // Clients stop waiting at `failed`, so an attempt that began before the request must not use up its timeout.
-    return ageMs >= answer.timeoutMs ? 'failed' : 'pinning'
-  }
-  const replicas = allocated.map((name) => ({ name, state: stateOf(answers.get(name)), node: nodes.get(name) }))
-  // A failed version no longer stands for its name, so with factor -1 a full peer must count like one that is off.
-  const skipsFailed =
-    request.replicationFactorMin < 0 && replicas.some(({ state }) => state === 'pinned' || state === 'pinning')
-  const skipped = (replica: Replica): Replica =>
-    skipsFailed && replica.state === 'failed' ? { ...replica, state: 'unreachable' } : replica
-  return replicationOf(request.replicationFactorMin, replicas.map(skipped)).status
-}
 
 /**
  * Content that the cluster cannot decode has no known size, and would block garbage collection on embedded nodes. All
@@ -209,12 +151,11 @@ function isUndecodable({ request, allocated, answers, checksQuota }: Watched, co
 
 function findingOf(watched: Watched, confirmed: Progress | undefined): Finding {
   if (isUndecodable(watched, confirmed)) return { status: 'failed', error: NOT_DECODABLE, releases: true }
-  const { request } = watched
+  const { request, status } = watched
   const answers = [...watched.answers.values()]
   const sizes = [...answers, confirmed].flatMap((answer) => answer?.bytes ?? [])
   const size = sizes.length === 0 ? undefined : Math.max(...sizes)
   if (confirmed !== undefined) return { status: 'pinned', size }
-  const status = statusOf(watched)
   // The status stays `failed` through the retries, instead of changing with each attempt, until a peer has the content.
   const isStillFailed = request.status === 'failed' && holdersOf(watched).length === 0
   if (isStillFailed || status === 'failed') return { status: 'failed', error: NOT_FETCHED, size }

@@ -11,7 +11,6 @@ import { formatOperation, newOperation } from '@cluster/peer-kit'
 import { PROGRESS_MAX } from '@cluster/peer-kit/rpc'
 import { Loop } from '@cluster/runtime'
 import type { AccountDeps } from '../deps.ts'
-import type { ProgressReporter } from '../progress.ts'
 import { releaseOutdated } from '../retention.ts'
 import { observe, type Pending, type Reads } from './observe.ts'
 
@@ -49,17 +48,15 @@ export const isLeader = ({ self, consensus }: AccountDeps): boolean => consensus
  */
 export class RequestWatcher implements Startable {
   readonly #deps: AccountDeps
-  readonly #reporter: ProgressReporter
   readonly #loop: Loop
   /** The accounts that may have pending requests. Undefined unless this peer is the leader. */
   #turns: Map<string, Turn> | undefined
   #notBefore = 0
   #isAsleep = false
 
-  constructor(deps: AccountDeps, reporter: ProgressReporter) {
+  constructor(deps: AccountDeps) {
     const { clock, logger, consensus } = deps
     this.#deps = deps
-    this.#reporter = reporter
     const run = async (signal: AbortSignal) => {
       this.#isAsleep = false
       const delayMs = await this.#run({ signal })
@@ -151,7 +148,7 @@ export class RequestWatcher implements Startable {
       const operation = formatOperation(newOperation(deps, 'replace'))
       return { type: 'remove', account, id, ifRetired: true, operation }
     })
-    const reports = await observe(deps, this.#reporter, others, options)
+    const reports = await observe(deps, others, options)
     const outcomes = await deps.store.commitAll([...removals, ...reports], options)
     for (const { request } of outcomes.slice(removals.length))
       if (request?.keep !== undefined && request.status === 'pinned') await releaseOutdated(deps, request, options)

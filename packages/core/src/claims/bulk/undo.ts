@@ -1,10 +1,12 @@
 import { type ChangeOptions, ClusterError, type Pin, PinType, type RestoredPin, rulesOf } from '@cluster/interface'
 import { ownPin, ownPins } from '@cluster/peer-kit'
 import { isPart, withNeeds } from '@cluster/pinset'
-import { type Content, ContentCheck, formerPins } from '@cluster/replica'
+import { formerPins } from '@cluster/replica'
+import type { Content } from '../../holdings/inquiry.ts'
 import type { BulkDeps } from '../deps.ts'
 import type { AccountUndo } from './account-steps.ts'
 import { applyBulkChange } from './apply.ts'
+import { type ContentCheck, contentCheckOf } from './content-check.ts'
 import { asUndone, stepsKeepingLinks } from './former-pin.ts'
 import type { Plan, Step } from './plan.ts'
 
@@ -41,7 +43,7 @@ export async function* undoOperation(
     }
     if (!isFound) throw new ClusterError('OPERATION_NOT_FOUND', { operation })
   }
-  const check = new ContentCheck(deps, { ...options, namesPeers: !accounts?.isExclusive })
+  const check = contentCheckOf(deps, { ...options, namesPeers: !accounts?.isExclusive })
   const review = checksContent ? withFindings(deps, check) : undefined
   yield* applyBulkChange(
     deps,
@@ -62,7 +64,7 @@ const withFindings =
   (deps: BulkDeps, check: ContentCheck) =>
   async (steps: readonly Step[], results: readonly RestoredPin[]): Promise<readonly RestoredPin[]> => {
     const contents = await Promise.all(steps.map((step, i) => (results[i]?.error ? undefined : contentOf(deps, step))))
-    const findings = (await check.of(contents.filter((content) => content !== undefined))).values()
+    const findings = (await check(contents.filter((content) => content !== undefined))).values()
     return results
       .map((result, i) => ({ ...result, ...(contents[i] && findings.next().value) }))
       .filter(({ content }, i) => content !== undefined || !steps[i]?.isRestored)

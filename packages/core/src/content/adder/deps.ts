@@ -1,18 +1,9 @@
-import type {
-  CidText,
-  Clock,
-  ConsensusSession,
-  Logger,
-  Monitor,
-  PeerId,
-  PeerSet,
-  Pin,
-  PinTracker,
-} from '@cluster/interface'
+import type { CidText, Clock, ConsensusSession, Logger, Monitor, PeerId, PeerSet, Pin } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import type { BlockReader, BlockSender, Capacity } from '@cluster/replica'
 import type { PinService } from '../../claims/index.ts'
+import type { ReplicaObserver } from '../../holdings/observer.ts'
 import type { AdminStates, PeerNames } from '../../membership/peers/index.ts'
 import type { Placement } from '../../placement/index.ts'
 
@@ -23,7 +14,7 @@ export interface AddDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: Pick<AdminStates, 'has'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
-  readonly peerNames: Pick<PeerNames, 'list' | 'nameOf' | 'nodeOf'>
+  readonly peerNames: Pick<PeerNames, 'list' | 'nameOf'>
   readonly isConnected: (peer: PeerId) => boolean
   readonly state: { get(cid: CidText): Promise<Pin | undefined> }
   readonly pins: Pick<PinService, 'pin' | 'withFactors' | 'beginSharded'>
@@ -31,8 +22,8 @@ export interface AddDeps {
   readonly capacity: Pick<Capacity, 'sizes' | 'isFull' | 'assertStateRoom'>
   readonly sender: BlockSender
   readonly reader: Pick<BlockReader, 'open'>
-  readonly tracker: Pick<PinTracker, 'status'>
-  readonly remote: Pick<RemotePeers, 'isGo' | 'status'>
+  readonly replicas: Pick<ReplicaObserver, 'verdicts' | 'whenPinned'>
+  readonly remote: Pick<RemotePeers, 'isGo'>
   readonly clock: Clock
   readonly logger: Logger
 }

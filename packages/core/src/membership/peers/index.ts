@@ -1,6 +1,5 @@
 /** Who the members are, and which of them are live, drained or in maintenance. */
 
-export { type MemberHoldings, sourcesOf } from '@cluster/replica'
 export { AdminRecords, AdminStates, NEVER_EXPIRES, WHOLE_CLUSTER } from './admin-states.ts'
 export type { BackupGuard } from './backup-guard.ts'
 export { Connectivity, type Link, RELAY_MS } from './connectivity.ts'

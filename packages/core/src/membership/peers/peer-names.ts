@@ -39,6 +39,8 @@ export interface PeerNamesDeps {
 /** The name and IPFS node in each peer's last ping. They are on disk, since a dead peer sends none after our restart. */
 export class PeerNames implements Startable {
   readonly #deps: PeerNamesDeps
+  /** The IPFS node in each ping. Every verdict on a pin needs it, and decoding takes longer than the verdict. */
+  readonly #nodes = new WeakMap<object, PeerId | undefined>()
   #records = new Map<PeerId, PeerNameRecord>()
   #saved = ''
   #saving = Promise.resolve()
@@ -80,7 +82,9 @@ export class PeerNames implements Startable {
 
   nodeOf(peer: PeerId): PeerId | undefined {
     const ping = this.#deps.monitor.latestOf('ping', peer)
-    return (ping && decodePing(ping.value).ipfsId?.slice(0, NAME_MAX)) ?? this.#records.get(peer)?.ipfsId
+    if (ping !== undefined && !this.#nodes.has(ping))
+      this.#nodes.set(ping, decodePing(ping.value).ipfsId?.slice(0, NAME_MAX))
+    return (ping && this.#nodes.get(ping)) ?? this.#records.get(peer)?.ipfsId
   }
 
   /** The members, and the peers that were members recently. Calls none of them. */

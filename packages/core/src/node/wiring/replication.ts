@@ -1,5 +1,7 @@
 import { LastConfirmed } from '../../holdings/last-confirmed.ts'
 import { ReplicaObserver } from '../../holdings/observer.ts'
+import { OwnHoldings } from '../../holdings/own-holdings.ts'
+import { hasContentToHandOver } from '../../holds/index.ts'
 import { Connectivity } from '../../membership/peers/index.ts'
 import { BalancedAllocator } from '../../placement/allocator/balanced.ts'
 import { InFlight } from '../../placement/allocator/in-flight.ts'
@@ -19,17 +21,29 @@ export interface ReplicationInputs {
 
 export interface ReplicationParts extends Pick<AllocationDeps, 'inFlight' | 'metricsTimedOutAt' | 'awaitedOutages'> {
   readonly allocator: BalancedAllocator
+  readonly ownHoldings: OwnHoldings
   readonly replicas: ReplicaObserver
   readonly connectivity: Connectivity
 }
 
 /** The view of all peers' replicas and links, and the state from which pins are allocated. */
 export function wireReplication(inputs: ReplicationInputs): ReplicationParts {
-  const { self, clock, random, remote, host, isConnected, settings, logger } = inputs.common
-  const { consensus, history, peerSet, pinset, gatedPinset, policy, rawIpfs } = inputs.common
-  const { adminStates, identity, monitor } = inputs.membership
-  const { reports, remoteReplicas, ungatedTracker, checker } = inputs.storage
+  const { self, clock, random, remote, host, isConnected, isDisconnected, settings, logger } = inputs.common
+  const { consensus, history, peerSet, pinset, gatedPinset, policy, needs, rawIpfs } = inputs.common
+  const { adminStates, identity, links, monitor, peerNames } = inputs.membership
+  const { reports, ungatedTracker, gatedTracker, checker, blockStore, adoption, watchedIpfs } = inputs.storage
   const allocator = new BalancedAllocator(inputs.config.allocateBy, random)
+  const ownHoldings = new OwnHoldings({
+    state: gatedPinset,
+    ipfs: watchedIpfs,
+    tracker: gatedTracker,
+    checker,
+    collections: blockStore.collections,
+    orphans: adoption,
+    links,
+    hasContentToHandOver: (pin, options) => hasContentToHandOver({ ipfs: watchedIpfs, checker, needs }, pin, options),
+    logger,
+  })
   const replicas = new ReplicaObserver({
     self,
     state: gatedPinset,
@@ -42,20 +56,23 @@ export function wireReplication(inputs: ReplicationInputs): ReplicationParts {
     identity,
     adminStates,
     monitor,
-    checker,
+    peerNames,
     allocator,
     reports,
     lastConfirmed: new LastConfirmed({ confirmations: inputs.ports.confirmations, logger }),
-    remoteReplicas,
+    own: ownHoldings,
     remote,
     isConnected,
+    isDisconnected,
     clock,
+    logger,
   })
   const connectivity = new Connectivity({ self, settings, peerSet, consensus, monitor, replicas, host, clock })
   history.onEntersOrLeaves((cid, pin) => replicas.lastSeen.changed(cid, pin))
   history.onPin((pin, before) => replicas.lastConfirmed.written(pin, before))
   return {
     allocator,
+    ownHoldings,
     replicas,
     connectivity,
     inFlight: new InFlight(clock),

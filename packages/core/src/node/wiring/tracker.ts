@@ -1,9 +1,9 @@
 import { dagSizesOn } from '@cluster/peer-kit/rpc'
 import type { ControlledTracker } from '@cluster/replica'
-import { Adoption, removedCids, StatePinTracker, searchRefusal, sourcesOf } from '@cluster/replica'
-import type { ReplicaProbe } from '../../holdings/guard.ts'
+import { Adoption, removedCids, StatePinTracker, searchRefusal } from '@cluster/replica'
 import { ReplicaGuard } from '../../holdings/guard.ts'
-import { remoteReplicasOf } from '../../holdings/remote-replicas.ts'
+import { nearestOf } from '../../holdings/nearest.ts'
+import { Probe } from '../../holdings/probe.ts'
 import { LatestReports } from '../../holdings/report.ts'
 import { ReplicaRetention } from '../../holds/index.ts'
 import { trackerBehind } from '../gated-tracker.ts'
@@ -23,7 +23,6 @@ export interface TrackerInputs {
 
 interface RetentionParts {
   readonly reports: LatestReports
-  readonly remoteReplicas: ReplicaProbe
   readonly retention: ReplicaRetention
 }
 
@@ -42,13 +41,13 @@ export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerP
   const { operations, guardedIpfs } = inputs.capacity
   const { identity, links } = inputs.membership
   const { ledger, reader, blockStore } = blocks
-  const { reports, remoteReplicas, retention } = wireRetention(inputs, blocks)
+  const probe = new Probe({ self, remote, clock })
+  const { reports, retention } = wireRetention(inputs, blocks, probe)
   const logger = ports.logger.child('pintracker')
   // Without a log, the other peers are unknown at the start.
   const isOnlyMember = () => !policy.startsUnsynced && others().length === 0
   // The disk may have lost a write, or the directory may be an old copy, and no other peer would bring that write back.
   const mayHaveLostWrites = () => policy.commitsAlone || isOnlyMember()
-  const holders = sourcesOf({ self, members, remote, clock })
   const ungatedTracker = new StatePinTracker(operations, {
     self,
     identity,
@@ -62,7 +61,8 @@ export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerP
     policy,
     removedCids: async () => (mayHaveLostWrites() ? removedCids({ history, ledger, view }, {}) : undefined),
     sources: {
-      ...holders,
+      members: nearestOf(members, self),
+      holdings: (...args) => probe.holdings(...args),
       sizes: (...args) => dagSizesOn(remote, ...args),
       connect: (peer, options) => links.connectTo(peer, options),
       copiesOf: (pin) => reader.copiesOf(pin),
@@ -94,20 +94,19 @@ export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerP
       logger,
     })
   const gatedTracker = trackerBehind(gate, ungatedTracker)
-  return { reports, remoteReplicas, ungatedTracker, gatedTracker, adoption }
+  return { reports, ungatedTracker, gatedTracker, adoption }
 }
 
-function wireRetention(inputs: TrackerInputs, { ledger, blockStore }: BlockParts): RetentionParts {
-  const { self, clock, remote, history, others, pinset, policy, needs } = inputs.common
+function wireRetention(inputs: TrackerInputs, { ledger, blockStore }: BlockParts, probe: Probe): RetentionParts {
+  const { self, clock, history, others, pinset, policy, needs } = inputs.common
   const { autoGc, guardedIpfs, removal } = inputs.capacity
   const { adminStates, identity } = inputs.membership
   const reports = new LatestReports()
-  const remoteReplicas = remoteReplicasOf(remote, clock)
   // A handover counts only the replicas of other peers, so its guard needs no tracker.
   const guard = new ReplicaGuard({
     self,
     members: others,
-    probe: remoteReplicas,
+    probe,
     reports,
     identity,
     adminStates,
@@ -126,5 +125,5 @@ function wireRetention(inputs: TrackerInputs, { ledger, blockStore }: BlockParts
     policy,
     handover: (pin, options) => guard.confirm(pin, { ...options, dropping: [self] }),
   })
-  return { reports, remoteReplicas, retention }
+  return { reports, retention }
 }

@@ -1,11 +1,9 @@
 import { type AbortOptions, isAllocatedTo, type PeerId } from '@cluster/interface'
-import { hasRoot } from '@cluster/peer-kit/ipfs'
 import { within } from '@cluster/runtime'
 import { inParallel } from '@cluster/runtime/parallel'
 import { isCovered, type ReplicaGuard } from '../../holdings/guard.ts'
 import { confirmedOf, isAwaited, mayHold, type ObservedPin } from '../../holdings/observed.ts'
 import type { Report } from '../../holdings/report.ts'
-import { hasContentToHandOver } from '../../holds/index.ts'
 import type { MoveDeps } from '../deps.ts'
 
 const CONCURRENCY = 8
@@ -74,11 +72,7 @@ export class UnreportedContent {
     const ofRoot = { ...options, without: peer, isRootOnly: true, isLenient: true }
     const isRootNeeded = deps.needs.needsRoot(pin) && !isCovered(await deps.replicas.guard.confirm(pin, ofRoot))
     const needsAll = !isAwaited(observed, peer) && !isRootNeeded
-    const call = async (to: AbortOptions) => {
-      if (peer === deps.self) return needsAll ? hasContentToHandOver(deps, pin, to) : hasRoot(deps.ipfs, pin.cid, to)
-      if (needsAll) return deps.remote.storesWhole(peer, pin.cid, to)
-      return (await deps.remote.blockGet(peer, pin.cid, to)).length > 0
-    }
+    const call = (to: AbortOptions) => deps.replicas.probe.stores(peer, pin.cid, needsAll ? 'whole' : 'root', to)
     try {
       return await within(deps.clock, TIMEOUT_MS, options, call)
     } catch (err) {

@@ -17,7 +17,7 @@ export function wireAccounts(
   const { credentials, peerSet, gate, pinset, gatedPinset, view, changes, policy, steadyClock } = inputs.common
   const { capacity } = inputs.capacity
   const { adminStates, monitor, peerNames, backupGuard } = inputs.membership
-  const { reader, sender, gatedTracker, checker, watchedIpfs } = inputs.storage
+  const { reader, sender, gatedTracker, watchedIpfs } = inputs.storage
   const deps: AccountServiceDeps & Pick<MembershipParts, 'backupGuard'> = {
     self,
     version,
@@ -39,8 +39,7 @@ export function wireAccounts(
     peerNames,
     backupGuard,
     isConnected,
-    checker,
-    collections: inputs.storage.blockStore.collections,
+    replicas: inputs.replication.replicas,
     sender,
     reader,
     placement,

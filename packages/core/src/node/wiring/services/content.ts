@@ -2,7 +2,7 @@ import { Reclaimer } from '@cluster/replica'
 import type { GcDeps } from '../../../content/gc.ts'
 import { type AddDeps, collectUnattended, type FilesDeps } from '../../../content/index.ts'
 import type { RepoStatDeps } from '../../../content/repo-stat.ts'
-import type { VerifyDeps } from '../../../content/verify.ts'
+import type { VerifyDeps } from '../../../holdings/verify.ts'
 import { isAnyCollectable } from '../../../holds/index.ts'
 import type { ServiceInputs } from './inputs.ts'
 
@@ -45,7 +45,7 @@ export function wireContent(
       reader,
       pins,
       placement,
-      tracker: gatedTracker,
+      replicas,
       remote,
       clock,
       logger,

@@ -10,8 +10,7 @@ export interface HistoryParts {
 export function wireHistory(inputs: ServiceInputs): HistoryParts {
   const { self, clock, remote, logger, consensus, history, peerSet, policy, graceClock } = inputs.common
   const { capacity } = inputs.capacity
-  const { peerNames } = inputs.membership
-  const { blockStore, gatedTracker, checker, watchedIpfs } = inputs.storage
+  const { gatedTracker, watchedIpfs } = inputs.storage
   const undoDeps: UndoDeps = {
     self,
     ipfs: watchedIpfs,
@@ -20,9 +19,6 @@ export function wireHistory(inputs: ServiceInputs): HistoryParts {
     history,
     consensus,
     peerSet,
-    checker,
-    collections: blockStore.collections,
-    peerNames,
     capacity,
     remote,
     clock,

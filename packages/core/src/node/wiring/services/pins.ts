@@ -15,7 +15,7 @@ export function wirePins(
   const { peerSet, gatedPinset, view, changes, policy, steadyClock } = inputs.common
   const { capacity } = inputs.capacity
   const { monitor, peerNames, backupGuard } = inputs.membership
-  const { gatedTracker, checker, reader, watchedIpfs } = inputs.storage
+  const { gatedTracker, reader, watchedIpfs } = inputs.storage
   const pins = new PinService({
     backupGuard,
     self,
@@ -31,9 +31,8 @@ export function wirePins(
     history,
     capacity,
     peerNames,
-    checker,
     reader,
-    collections: inputs.storage.blockStore.collections,
+    replicas: inputs.replication.replicas,
     monitor,
     placement,
     status,
@@ -56,9 +55,8 @@ export function wirePins(
     history,
     capacity,
     peerNames,
-    checker,
     reader,
-    collections: inputs.storage.blockStore.collections,
+    replicas: inputs.replication.replicas,
     placement,
     remote,
     clock,

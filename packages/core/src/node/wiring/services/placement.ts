@@ -8,7 +8,7 @@ export function wirePlacement(inputs: ServiceInputs, peers: PeerService): Placem
   const { history, peerSet, gatedPinset, changes, policy, needs, failureLog } = inputs.common
   const { capacity } = inputs.capacity
   const { adminStates, monitor } = inputs.membership
-  const { blockStore, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
+  const { blockStore, gatedTracker, watchedIpfs } = inputs.storage
   const { allocator, replicas, connectivity, inFlight, metricsTimedOutAt, awaitedOutages } = inputs.replication
   return new Placement({
     // To allocate a pin:
@@ -34,11 +34,9 @@ export function wirePlacement(inputs: ServiceInputs, peers: PeerService): Placem
     ipfs: watchedIpfs,
     policy,
     consensus,
-    checker,
     needs,
     // To remove a peer, also:
     tracker: gatedTracker,
-    orphans: adoption,
     peers,
     addresses,
     history,

@@ -12,7 +12,7 @@ export function wireStatus(
     following,
   }: Pick<StatusDeps, 'monitoring' | 'placement'> & Pick<AccountServiceDeps, 'following'>,
 ): StatusService {
-  const { self, version, clock, remote, host, isConnected, settings } = inputs.common
+  const { self, version, clock, remote, host, settings } = inputs.common
   const { logger, consensus, history, peerSet, gatedPinset, policy, failureLog } = inputs.common
   const { capacity } = inputs.capacity
   const { adminStates, identity, monitor, peerNames, backupGuard } = inputs.membership
@@ -47,7 +47,6 @@ export function wireStatus(
     slowPeers: new SlowPeers(clock),
     host,
     remote,
-    isConnected,
     failureLog,
     clock,
     logger,

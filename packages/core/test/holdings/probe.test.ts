@@ -1,8 +1,8 @@
 import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { type SourcesDeps, sourcesOf } from '../../../replica/src/tracker/sources.ts'
 import { cidOf } from '../../../replica/test/support/cids.ts'
+import { Probe, type ProbeDeps } from '../../src/holdings/probe.ts'
 import { World } from '../support/world.ts'
 
 const [pinned, stored, absent] = [cidOf('pinned'), cidOf('stored'), cidOf('absent')]
@@ -18,11 +18,11 @@ beforeEach(async () => {
 })
 afterEach(() => world.stop())
 
-const asking = (changes: Partial<SourcesDeps['remote']>) => {
+const asking = (changes: Partial<ProbeDeps['remote']>) => {
   const { id: self, deps } = world.first
   const remote = { ...deps.remote, ...changes }
-  const sources = sourcesOf({ self, members: () => world.members, remote, clock: world.clock })
-  return () => sources.holdings(world.peer(1).id, [pinned, stored, absent], { signal })
+  const probe = new Probe({ self, remote, clock: world.clock })
+  return () => probe.holdings(world.peer(1).id, [pinned, stored, absent], { signal })
 }
 const refuse = async (): Promise<never> => {
   throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'unknown' })
@@ -38,7 +38,7 @@ it('does not fall back if the query of a member fails', async () => {
 })
 
 it('falls back to statuses for a Go peer', async () => {
-  expect(await asking({ holdings: refuse })()).toEqual(['pin', 'none', 'none'])
+  expect(await asking({ holdings: refuse })()).toEqual(['pin', undefined, undefined])
 })
 
 it('a member that is down yields no result, so that it is queried again', async () => {

@@ -1,6 +1,7 @@
 import {
   type AbortOptions,
   type CidText,
+  type Clock,
   errorText,
   type PeerId,
   type PinInfo,
@@ -9,15 +10,8 @@ import {
   TrackerStatus,
   type UnixNanos,
 } from '@cluster/interface'
-import { callAll, pause, type Reply } from '@cluster/runtime'
-import type { Job } from './job.ts'
-
-/** How long the pin may take to reach a peer and leave its queue. Once it runs, the peer's `pin_timeout` applies. */
-const START_TIMEOUT_MS = 300_000
-/** A peer may still report the error of an earlier attempt until the new pin reaches it. */
-const ERROR_TIMEOUT_MS = 10_000
-const POLL_MIN_MS = 25
-const POLL_MAX_MS = 1_000
+import { callAll, REPLICA_TIMEOUTS, type Reply, replicaPolls } from '@cluster/runtime'
+import type { Probe } from './probe.ts'
 
 export interface Wait {
   readonly cid: CidText
@@ -36,21 +30,20 @@ export interface Waited {
   readonly lacking: ReadonlyMap<PeerId, string>
 }
 
-/** Resolves when enough of the peers have pinned a CID, or when too few of them are going to. */
 export async function awaitPinned(
-  { deps: { self, tracker, remote, clock }, signal }: Job,
+  probe: Pick<Probe, 'status'>,
+  clock: Clock,
   { cid, since, peers, full = [], isEnough }: Wait,
+  signal: AbortSignal,
 ): Promise<Waited> {
   const start = clock.monotonic()
-  const statusOn = (peer: PeerId, to: AbortOptions) =>
-    peer === self ? tracker.status(cid, to) : remote.status(peer, cid, to)
+  const statusOn = (peer: PeerId, to: AbortOptions) => probe.status(peer, cid, to)
   const pinned: PeerId[] = []
   const lacking = new Map(peers.map((peer) => [peer, 'it has not answered']))
-  for (let interval = POLL_MIN_MS; ; interval = Math.min(2 * interval, POLL_MAX_MS)) {
+  for await (const _ of replicaPolls(clock, signal)) {
     const waited = clock.monotonic() - start
     const awaited: PeerId[] = []
-    const ask = callAll([...lacking.keys()], statusOn, { signal, clock })
-    for await (const reply of ask) {
+    for await (const reply of callAll([...lacking.keys()], statusOn, { signal, clock })) {
       const { peer } = reply
       const fetch = fetchOf(reply, since, full.includes(peer))
       if (fetch !== 'pinned') {
@@ -63,9 +56,9 @@ export async function awaitPinned(
       if (isEnough(pinned)) return { pinned, lacking }
     }
     signal.throwIfAborted()
-    if (awaited.length === 0 || !isEnough([...pinned, ...awaited])) return { pinned, lacking }
-    await pause(clock, interval, signal)
+    if (awaited.length === 0 || !isEnough([...pinned, ...awaited])) break
   }
+  return { pinned, lacking }
 }
 
 /** The status of a peer, and for how long it may show that before the wait gives up on it. */
@@ -74,16 +67,12 @@ function fetchOf(
   since: UnixNanos | undefined,
   isFull: boolean,
 ): 'pinned' | { text: string; timeoutMs: number } {
-  if ('error' in reply) return { text: errorText(reply.error), timeoutMs: ERROR_TIMEOUT_MS }
+  if ('error' in reply) return { text: errorText(reply.error), timeoutMs: REPLICA_TIMEOUTS.unreachable }
   const { status, error } = reply.value
   const { state } = replicaOf(reply.peer, reply.value, since)
   if (state === 'pinned') return state
   const text = `${STATUS_NAMES[status]}${error && `: ${error}`}`
   if (state === 'unreachable') return { text: error || text, timeoutMs: 0 }
-  if (isFull) return { text, timeoutMs: state === 'failed' ? 0 : ERROR_TIMEOUT_MS }
-  if (state === 'pinning') return { text, timeoutMs: Number.POSITIVE_INFINITY }
-  return {
-    text,
-    timeoutMs: state === 'queued' && status !== TrackerStatus.remote ? START_TIMEOUT_MS : ERROR_TIMEOUT_MS,
-  }
+  if (isFull) return { text, timeoutMs: state === 'failed' ? 0 : REPLICA_TIMEOUTS.failed }
+  return { text, timeoutMs: REPLICA_TIMEOUTS[status === TrackerStatus.remote ? 'failed' : state] }
 }

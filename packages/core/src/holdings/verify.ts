@@ -27,9 +27,9 @@ import { callWhileResponsive } from '@cluster/peer-kit/rpc'
 import { CidSet } from '@cluster/pinset'
 import type { ControlledTracker, ReplicaChecker } from '@cluster/replica'
 import { callAll, pause } from '@cluster/runtime'
-import { countOf } from '../holdings/observed.ts'
-import type { ReplicaObserver } from '../holdings/observer.ts'
 import type { AdminStates, OwnIdentity, PeerNames } from '../membership/peers/index.ts'
+import { countOf } from './observed.ts'
+import type { ReplicaObserver } from './observer.ts'
 
 export interface VerifyDeps extends NamedPinDeps {
   readonly self: PeerId

@@ -1,0 +1,154 @@
+import {
+  type GlobalPinInfo,
+  isAllocatedTo,
+  isEverywhere,
+  type PeerId,
+  type PeerSet,
+  type Pin,
+  type Replica,
+  type Replication,
+  replicaOf,
+  replicationOf,
+  type UnixNanos,
+} from '@cluster/interface'
+import { type ConsensusPolicy, type LivenessDeps, livePeers } from '@cluster/peer-kit'
+import type { Progress } from '@cluster/peer-kit/rpc'
+import type { PeerNames } from '../membership/peers/index.ts'
+import type { LastConfirmed } from './last-confirmed.ts'
+import { minimumOf } from './observed.ts'
+import type { LatestReports } from './report.ts'
+import { isUp, type UpDeps } from './up.ts'
+
+export interface VerdictDeps extends LivenessDeps, Pick<UpDeps, 'isDisconnected'> {
+  readonly policy: ConsensusPolicy
+  readonly peerSet: Pick<PeerSet, 'storagePeers'>
+  readonly peerNames: Pick<PeerNames, 'nameOf' | 'nodeOf'>
+  readonly reports: LatestReports
+  readonly lastConfirmed: Pick<LastConfirmed, 'held'>
+  readonly isConnected: (peer: PeerId) => boolean
+}
+
+/** How a pin request is judged differently from a pin. */
+export interface RequestRules {
+  readonly minimum: number
+  /** Clients stop waiting at `failed`, so an attempt that began before the request must not use up its timeout. */
+  readonly ageMs: number
+}
+
+type Allocated = Pick<Pin, 'allocations'>
+type PeerReplica = Replica & { readonly peer: PeerId }
+
+/**
+ * Applies `replicationOf` with what only a peer knows: who should hold a pin, who is absent or trusted, and who shares an
+ * IPFS node (docs/internals/replication.md#when-a-pin-is-replicated).
+ */
+export class Verdicts {
+  readonly #deps: VerdictDeps
+
+  constructor(deps: VerdictDeps) {
+    this.#deps = deps
+  }
+
+  /** The members, and without a membership also the trusted peers that are offline. */
+  knownPeers(): readonly PeerId[] {
+    const { peerSet, policy } = this.#deps
+    return [...new Set([...peerSet.storagePeers(), ...(policy.sync.offlinePeers?.() ?? [])])]
+  }
+
+  /** The peers that should hold a pin. Strangers come and go, so a pin for all peers does not wait for them. */
+  expectedPeers(pin: Allocated): readonly PeerId[] {
+    return isEverywhere(pin) ? this.knownPeers().filter((peer) => !this.#deps.policy.distrusts(peer)) : pin.allocations
+  }
+
+  /** The members that are `up`, and so get new pins, or the wider set of those that are `connected` or have a valid ping. */
+  reachable(rule: 'up' | 'connected'): ReadonlySet<PeerId> {
+    const { self, peerSet, reports, isConnected } = this.#deps
+    const members = peerSet.storagePeers()
+    if (rule === 'connected') return new Set([...livePeers(this.#deps), ...members.filter(isConnected)])
+    const deps = { ...this.#deps, replicas: { reports: reports.latest } }
+    return new Set(members.filter((peer) => peer === self || isUp(deps, peer)))
+  }
+
+  byStatus(pin: Pin, info: GlobalPinInfo): Replication {
+    const replication = replicationOf(minimumOf(pin), this.#inStatus(pin, info, pin.timestamp))
+    return replication.isStored ? replication : { ...replication, isStored: this.#isStored(pin, info) }
+  }
+
+  /** Whether a pin is replicated, also on its trusted peers alone. A stranger's word is no reason to delete anything. */
+  isReplicatedOnTrusted(pin: Pin, info: GlobalPinInfo): boolean {
+    const all = this.#inStatus(pin, info, pin.timestamp)
+    const trusted = all.filter(({ peer }) => !this.#deps.policy.distrusts(peer))
+    const minimum = isEverywhere(pin) ? -1 : pin.replicationFactorMin
+    if (replicationOf(minimum, all).status !== 'pinned') return false
+    return trusted.length === 0 || replicationOf(Math.min(minimum, trusted.length), trusted).status === 'pinned'
+  }
+
+  /** Judges the result of `Inquiry.reported`. A peer that was not asked is unreachable. */
+  byProgress(pin: Pin, answers: ReadonlyMap<PeerId, Progress>, request?: RequestRules): Replication {
+    const stateOf = ({ status, isUnreachable, timeoutMs }: Progress): Replica['state'] => {
+      if (isUnreachable) return 'unreachable'
+      if (request === undefined || timeoutMs === undefined) return status
+      return request.ageMs >= timeoutMs ? 'failed' : 'pinning'
+    }
+    const replicas = this.#replicas(pin, (peer) => {
+      const answer = answers.get(peer)
+      return answer && this.#inState(peer, stateOf(answer))
+    })
+    if (request === undefined) return replicationOf(minimumOf(pin), replicas)
+    // A failed version no longer stands for its name, so with factor -1 a full peer must count like one that is off.
+    const skipsFailed = request.minimum < 0 && replicas.some(({ state }) => state === 'pinned' || state === 'pinning')
+    const skipped = (replica: Replica): Replica =>
+      skipsFailed && replica.state === 'failed' ? { ...replica, state: 'unreachable' } : replica
+    return replicationOf(request.minimum, replicas.map(skipped))
+  }
+
+  /** Judges content that `holders` have stored, and that the other peers have yet to fetch. */
+  byCopies(minimum: number, holders: readonly PeerId[]): Replication {
+    const replicaOn = (peer: PeerId) => this.#inState(peer, holders.includes(peer) ? 'pinned' : 'queued')
+    return replicationOf(minimum, this.#replicas({ allocations: minimum > 0 ? holders : [] }, replicaOn))
+  }
+
+  /** Builds the input of every verdict. `replicaOn` returns undefined for a peer that has not answered. */
+  #replicas(pin: Allocated, replicaOn: (peer: PeerId) => Replica | undefined): PeerReplica[] {
+    const { policy } = this.#deps
+    const on = (peer: PeerId) => ({ ...(replicaOn(peer) ?? this.#missing(peer, 'unreachable')), peer })
+    if (!isEverywhere(pin)) return pin.allocations.map(on)
+    // A stranger's replica counts, although nothing waits for it.
+    return this.knownPeers()
+      .filter((peer) => !policy.distrusts(peer) || replicaOn(peer)?.state === 'pinned')
+      .map(on)
+  }
+
+  #inState(peer: PeerId, state: Replica['state']): Replica {
+    return { name: peer, state, node: this.#deps.peerNames.nodeOf(peer) }
+  }
+
+  #missing(peer: PeerId, state: Replica['state']): Replica {
+    return { ...this.#inState(peer, state), name: this.#deps.peerNames.nameOf(peer) || peer }
+  }
+
+  #inStatus(pin: Pin, { peerMap }: GlobalPinInfo, since?: UnixNanos): PeerReplica[] {
+    const { reports, isConnected } = this.#deps
+    return this.#replicas(pin, (peer) => {
+      const status = peerMap.get(peer)
+      if (status !== undefined) return replicaOf(peer, status, since)
+      // Without a membership, a peer is connected before its first ping adds it to the peer set.
+      const isAwaited = peerMap.size < 2 && isConnected(peer) && !reports.latest.get(peer)?.isRefused
+      return isAwaited ? this.#missing(peer, 'queued') : undefined
+    })
+  }
+
+  /** Also counts the replicas that unreachable peers have confirmed, and those that former peers keep while the pin moves. */
+  #isStored(pin: Pin, info: GlobalPinInfo): boolean {
+    const { reports, lastConfirmed } = this.#deps
+    const all = this.#inStatus(pin, info)
+    for (const [peer, report] of reports.latest)
+      if (!isAllocatedTo(pin, peer) && report.stateOf(pin) === 'retained')
+        all.push({ peer, name: peer, state: 'pinned', node: report.ipfsId })
+    const isHeld = ({ peer, state }: PeerReplica) => state === 'unreachable' && lastConfirmed.held(peer, pin)
+    return replicationOf(
+      minimumOf(pin),
+      all.map((each) => (isHeld(each) ? { ...each, state: 'pinned' } : each)),
+    ).isStored
+  }
+}
