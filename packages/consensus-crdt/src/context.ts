@@ -1,4 +1,5 @@
 import type { AbortOptions, Clock, Logger, PeerId, PeerInfo, PeerNetwork, Random } from '@cluster/interface'
+import type { Workers } from '@cluster/runtime'
 
 /** What the provider uses of the context that `createPeer` passes to it. */
 export interface CrdtContext {
@@ -9,6 +10,8 @@ export interface CrdtContext {
     peerAdd(through: PeerId, peer: PeerId, options?: AbortOptions): Promise<unknown>
   }
   readonly handshake: (peer: PeerId, message: string, options?: AbortOptions) => Promise<string>
+  /** The runner of the peer, which reports the loops that fail. */
+  readonly workers?: Workers
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger

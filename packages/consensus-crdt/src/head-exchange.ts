@@ -1,7 +1,7 @@
 import type { MerkleCrdt } from '@cluster/crdt'
 import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
 import { ifSupported } from '@cluster/rpc'
-import { callAll, Loop } from '@cluster/runtime'
+import { callAll, type Loop, Workers } from '@cluster/runtime'
 import * as z from 'zod'
 import type { CrdtContext } from './context.ts'
 import type { SyncState } from './sync-state.ts'
@@ -26,7 +26,7 @@ const reply = z.object({
   waiting: peerList,
 })
 
-export interface HeadExchangeDeps extends Pick<CrdtContext, 'self' | 'handshake' | 'clock' | 'logger'> {
+export interface HeadExchangeDeps extends Pick<CrdtContext, 'self' | 'handshake' | 'workers' | 'clock' | 'logger'> {
   readonly topic: string
   readonly replica: Pick<MerkleCrdt, 'announcement' | 'receive' | 'isSynced'>
   readonly sync: Pick<SyncState, 'isWaiting' | 'hasBeenSynced' | 'expectNoHeads'>
@@ -53,18 +53,12 @@ export class HeadExchange {
   #overhearingSince: number
 
   constructor(deps: HeadExchangeDeps) {
-    const { clock, logger } = deps
+    const { clock, workers = new Workers(deps) } = deps
     this.#deps = deps
     this.#awaited = new Set([deps.self, ...deps.expected])
     this.#waiting = new Set(deps.hasFormerData && !deps.wasSyncedBefore ? [] : [deps.self])
     this.#aloneSince = this.#overhearingSince = clock.monotonic()
-    this.loop = new Loop({
-      name: 'asking for heads',
-      intervalMs: POLL_MS,
-      clock,
-      logger,
-      run: (signal) => this.#poll(signal),
-    })
+    this.loop = workers.add({ name: 'asking for heads', intervalMs: POLL_MS, run: (signal) => this.#poll(signal) })
     if (deps.expected.length === 0) deps.sync.expectNoHeads()
   }
 

@@ -1,7 +1,7 @@
 import { BITSWAP_PROTOCOL } from '@cluster/bitswap'
 import { errorText, isClusterError, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { parsePeerAddress, usableFrom } from '@cluster/peerstore'
-import { Loop, within } from '@cluster/runtime'
+import { type Loop, Workers, within } from '@cluster/runtime'
 import type { CrdtContext } from './context.ts'
 
 const INTERVAL_MS = 2_000
@@ -40,16 +40,14 @@ export class Neighbours {
   #lookedUp = { at: Number.NEGATIVE_INFINITY, peers: '' }
 
   constructor(deps: NeighboursDeps) {
-    const { network, bootstrap, clock, logger } = deps
+    const { network, bootstrap, clock, workers = new Workers(deps) } = deps
     this.#deps = deps
     this.#met = new Map(network.knownPeers.map((peer) => [peer, clock.monotonic()]))
     this.#toJoin = new Set(bootstrap.map((address) => parsePeerAddress(address).peer))
     this.#toJoin.delete(deps.self)
-    this.loop = new Loop({
+    this.loop = workers.add({
       name: 'connecting to peers',
       intervalMs: INTERVAL_MS,
-      clock,
-      logger,
       run: (signal) => this.#run(signal),
     })
   }

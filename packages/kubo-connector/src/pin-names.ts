@@ -1,6 +1,6 @@
 import { type AbortOptions, type CidText, IpfsPinStatus, type PinOwner } from '@cluster/interface'
 import { canonicalCid } from '@cluster/interface/forms'
-import { unlessAborted } from '@cluster/runtime'
+import { Stopwatch, unlessAborted } from '@cluster/runtime'
 import * as z from 'zod'
 import { isNotPinned, NAME, ownerNamed, replacedDirectName } from './names.ts'
 import { pinLsCid } from './pin-ls.ts'
@@ -125,16 +125,17 @@ export class PinNames {
    */
   async #others(kind: Kind, { signal }: AbortOptions): Promise<Names> {
     const { clock } = this.#deps
-    const startedAt = clock.monotonic()
     let list = this.#lists.get(kind)
-    if (list === undefined || list.until <= startedAt) {
+    if (list === undefined || list.until <= clock.monotonic()) {
+      const work = new Stopwatch(clock)
       const reading = { names: this.#readOthers(kind), until: Number.POSITIVE_INFINITY }
       const end = (until: number) => {
         reading.until = until
+        work[Symbol.dispose]()
       }
       reading.names.then(
-        () => end(2 * clock.monotonic() - startedAt),
-        () => end(startedAt),
+        () => end(clock.monotonic() + work.read()),
+        () => end(Number.NEGATIVE_INFINITY),
       )
       this.#lists.set(kind, reading)
       list = reading

@@ -1,4 +1,5 @@
 import type { Clock } from '@cluster/interface'
+import { Stopwatch } from '@cluster/runtime'
 
 /** A time to live, given how long the call took. */
 type Ttl = number | ((tookMs: number) => number)
@@ -27,18 +28,19 @@ export class Cached<T> {
     if (this.#result === undefined || this.#clock.monotonic() >= this.#freshUntil) {
       // Callers share this call until it settles.
       this.#freshUntil = Number.POSITIVE_INFINITY
-      const startedAt = this.#clock.monotonic()
-      this.#result = this.#load()
-      this.#result.then(
-        () => {
-          const now = this.#clock.monotonic()
-          this.#freshUntil = now + (typeof this.#ttlMs === 'number' ? this.#ttlMs : this.#ttlMs(now - startedAt))
-        },
-        () => {
-          this.#result = undefined
-        },
-      )
+      this.#result = this.#loadFresh()
+      this.#result.catch(() => {
+        this.#result = undefined
+      })
     }
     return this.#result
+  }
+
+  async #loadFresh(): Promise<T> {
+    using work = new Stopwatch(this.#clock)
+    const value = await this.#load()
+    const ttlMs = typeof this.#ttlMs === 'number' ? this.#ttlMs : this.#ttlMs(work.read())
+    this.#freshUntil = this.#clock.monotonic() + ttlMs
+    return value
   }
 }

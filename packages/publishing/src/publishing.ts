@@ -1,16 +1,8 @@
-import type {
-  AbortOptions,
-  CidText,
-  GatewaySource,
-  Logger,
-  SiteApi,
-  Startable,
-  StateChange,
-  TakedownApi,
-} from '@cluster/interface'
+import type { AbortOptions, CidText, GatewaySource, SiteApi, StateChange, TakedownApi } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { BlockOwners } from '@cluster/peer-kit/rpc'
+import type { Workers } from '@cluster/runtime'
 import { BlockSource, type BlockSourceDeps } from './blocks/source.ts'
 import { RootProvider, type RootProviderDeps } from './providing/root-provider.ts'
 import { type SiteDeps, SiteService } from './sites/service.ts'
@@ -22,8 +14,8 @@ export type PublishingDeps = SiteDeps &
   Omit<BlockSourceDeps, 'readiness' | 'divergence'> &
   Pick<RootProviderDeps, 'ipfs'> & {
     readonly ipfs: Pick<IpfsPort, 'announcesRoots'>
-    /** For the block index. */
-    readonly gatewayLogger: Logger
+    /** Runs the block index, which a gateway also needs before `workers` start. */
+    readonly indexWorkers: Workers
   }
 
 export interface Publishing {
@@ -34,8 +26,6 @@ export interface Publishing {
   /** The sites of one account. The caller checks the scopes. */
   sitesOf(account: string): Omit<SiteApi, 'grant'>
   readonly takedowns: TakedownApi
-  /** Announces roots on the IPFS network, if the node leaves that to its peer. Start it once the peer has caught up. */
-  readonly provider: Startable | undefined
   /** Answers the gateway of another peer. */
   ownersOf(cid: CidText, options: AbortOptions): Promise<BlockOwners>
   /** Call this when the pinset has changed. */
@@ -53,7 +43,7 @@ export function createPublishing(deps: PublishingDeps): Publishing {
     state: consensus.pinset,
     readiness: consensus.readiness,
     divergence: () => consensus.divergence(),
-    logger: deps.gatewayLogger,
+    workers: deps.indexWorkers,
   })
   const sites = new SiteService(deps)
   const takedowns = new TakedownService({
@@ -81,7 +71,6 @@ export function createPublishing(deps: PublishingDeps): Publishing {
     sites: sites.api,
     sitesOf: (account) => sites.of(account),
     takedowns,
-    provider,
     ownersOf: (cid, options) => blocks.ownersOf(cid, options),
     apply(changes) {
       blocks.apply(changes)

@@ -4,6 +4,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ClusterError, pinOf } from '@cluster/interface'
+import { Workers } from '@cluster/runtime'
 import { eventually, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import * as dagPb from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
@@ -49,7 +50,15 @@ function setUp(...roots: CID[]) {
     stop: async () => index?.stop(),
     start() {
       index = new BlockIndex(
-        { self: 'self', state, ipfs, isPublished: async () => false, indexFolder: folder, clock, logger },
+        {
+          self: 'self',
+          state,
+          ipfs,
+          isPublished: async () => false,
+          indexFolder: folder,
+          clock,
+          workers: new Workers({ clock, logger }),
+        },
         served,
       )
       return index
@@ -168,7 +177,7 @@ describe('the block index', () => {
       syncBuiltinESMExports()
     })
     const index = start()
-    await eventually(() => expect(logger.lines.map(({ text }) => text).join()).toContain('cannot index'))
+    await eventually(() => expect(logger.lines.map(({ text }) => text).join()).toContain('a periodic task has to wait'))
     expect([index.isCurrent, await index.ownersOf(a)]).toEqual([false, []])
     space.bavail = 200
     expect(await pinsOf(a)).toEqual([`${root}`])

@@ -1,4 +1,5 @@
 import { IpfsPinStatus, type Pin, PinKey, PinType, pinOf } from '@cluster/interface'
+import { Workers } from '@cluster/runtime'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import * as dagPb from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
@@ -17,7 +18,9 @@ async function started(initial: readonly Pin[] = [], blocks: Record<string, Uint
   const pins = new Map(initial.map((pin) => [pin.cid, pin]))
   const node = { isOnline: true, attempts: 0, missing: new Set<string>(), announced: [] as string[] }
   const [clock, logger] = [new VirtualClock(), new MemoryLogger()]
+  const workers = new Workers({ clock, logger }).group()
   const provider = new RootProvider({
+    workers,
     self: 'self',
     state: {
       get: async (cid) => pins.get(cid),
@@ -38,8 +41,8 @@ async function started(initial: readonly Pin[] = [], blocks: Record<string, Uint
     clock,
     logger,
   })
-  onTestFinished(() => provider.stop())
-  await provider.start()
+  onTestFinished(() => workers.stop())
+  await workers.start()
   await clock.advance(0)
   const commit = (pin: Pin) => {
     pins.set(pin.cid, pin)

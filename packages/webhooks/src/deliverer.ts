@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import { type AbortOptions, errorText, type Random } from '@cluster/interface'
-import { Loop } from '@cluster/runtime'
+import type { Loop, Workers } from '@cluster/runtime'
 import type { EventType, WebhookEvent } from './events.ts'
 import { DeliveryError, RETRY_MAX_MS } from './failure.ts'
 import { backoffMs, Lane, type Result } from './lane.ts'
@@ -20,6 +20,7 @@ export type Outcome = WebhookEvent | 'gone' | undefined
 
 export interface DelivererOptions extends QueueOptions {
   readonly random: Random
+  readonly workers: Workers
   readonly receiver: Receiver
   wants(type: EventType): boolean
   post(event: WebhookEvent, options: AbortOptions): Promise<void>
@@ -56,7 +57,11 @@ export class Deliverer {
     })
     // Every running request listens to this signal.
     setMaxListeners(0, this.#stopping.signal)
-    this.#loop = new Loop({ ...options, name: 'webhooks', intervalMs: IDLE_MS, run: (signal) => this.#round(signal) })
+    this.#loop = options.workers.add({
+      name: 'delivering webhooks',
+      intervalMs: IDLE_MS,
+      run: (signal) => this.#round(signal),
+    })
     this.#loop.trigger()
   }
 

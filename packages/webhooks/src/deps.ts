@@ -24,6 +24,7 @@ export function depsOf(peer: Peer, context: PeerContext): Omit<DispatcherDeps, '
     clock,
     logger,
     random,
+    workers: context.workers,
     senders() {
       const { leader } = session.status()
       const rank = (member: PeerId) => Number(member !== leader)

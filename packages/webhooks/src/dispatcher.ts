@@ -1,5 +1,5 @@
 import { type AbortOptions, millisOf, PinType, type RowWrite, type StateChange } from '@cluster/interface'
-import { Loop } from '@cluster/runtime'
+import type { Loop } from '@cluster/runtime'
 import { Alerts, type Conditions, type Episode } from './alerts.ts'
 import { Deliverer, type DelivererOptions } from './deliverer.ts'
 import { digestOf, type WebhookEvent } from './events.ts'
@@ -21,7 +21,7 @@ const START_MS = 30_000
 /** A pin's timestamp comes from the clock of another peer. */
 const SKEW_MS = 60_000
 
-export interface DispatcherDeps extends PeersDeps, Pick<DelivererOptions, 'observe' | 'random'> {
+export interface DispatcherDeps extends PeersDeps, Pick<DelivererOptions, 'observe' | 'random' | 'workers'> {
   readonly store: Store
   post(endpoint: Endpoint, event: WebhookEvent, options: AbortOptions): Promise<void>
   /** Whether this peer's pinset is current. */
@@ -84,10 +84,10 @@ export class Dispatcher {
     const run = async (signal: AbortSignal) => {
       if (deps.isReady()) this.#startingUntil = 0
       for (const { receiver } of this.#targets.values()) receiver.remind()
-      return void (await this.#alerts.update(await deps.conditions({ signal }), { signal }))
+      await this.#alerts.update(await deps.conditions({ signal }), { signal })
     }
     const intervalMs = () => Math.min(ALERT_INTERVAL_MS.max, Math.max(ALERT_INTERVAL_MS.min, this.#delayMs / 6))
-    this.#loop = new Loop({ ...deps, name: 'checking for alerts', intervalMs, run })
+    this.#loop = deps.workers.add({ name: 'checking for alerts', intervalMs, run })
   }
 
   /** Calls must not overlap. An endpoint keeps its queues for as long as its URL stays the same. */

@@ -1,4 +1,5 @@
 import { nanosOf, pinOf } from '@cluster/interface'
+import { Workers } from '@cluster/runtime'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import type { Condition } from '../src/alerts.ts'
 import { Dispatcher } from '../src/dispatcher.ts'
@@ -58,6 +59,7 @@ export class World {
       store,
       clock,
       logger,
+      workers: new Workers({ clock, logger }),
       random: { next: () => 0 },
       isReady: () => true,
       senders: () => [...peers.keys()].sort(),

@@ -1,6 +1,6 @@
 import { type Clock, errorText, type Logger, type PeerId, type Timer } from '@cluster/interface'
 import type { LogStatus } from '@cluster/raft'
-import { inRotation, Loop, nearestFirst, PEER_TIMEOUT_MS, pause, within } from '@cluster/runtime'
+import { inRotation, type Loop, nearestFirst, PEER_TIMEOUT_MS, pause, Workers, within } from '@cluster/runtime'
 import { clusterIdOf, pinsetPointOf } from '../fallbacks.ts'
 import type { RaftRemote } from '../remote.ts'
 import type { LogStatuses } from './log-statuses.ts'
@@ -24,6 +24,7 @@ export interface PollerDeps {
   /** Without this, no peer answers with its log status. */
   readonly logStatuses?: Pick<LogStatuses, 'ask'>
   readonly isConnected: (peer: PeerId) => boolean
+  readonly workers?: Workers
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -133,13 +134,13 @@ export class MembershipPoller {
    * only sends the entry, and then stops contacting the peer (docs/internals/go/raft.md#rules).
    */
   watchSuccessors(local: { successors(): readonly PeerId[]; confirmRemoved(): void }, intervalMs: number): Loop {
-    const { self, clock, logger } = this.#deps
+    const { self, workers = new Workers(this.#deps) } = this.#deps
     const run = async (signal: AbortSignal): Promise<undefined> => {
       const successors = local.successors()
       const answers = await poll(successors, (peer) => this.#peersetOf(peer, PEER_TIMEOUT_MS, signal))
       if (verdictOf({ self, members: successors, successors, answers }).type === 'removed') local.confirmRemoved()
     }
-    return new Loop({ name: 'checking whether this peer was removed', intervalMs, clock, logger, run })
+    return workers.add({ name: 'checking whether this peer was removed', intervalMs, run })
   }
 
   /** While there is no leader, asks the members for their log status, and logs advice if an operator must intervene. */

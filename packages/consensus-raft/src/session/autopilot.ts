@@ -9,7 +9,7 @@ import {
   type VoterChange,
   type VotersInput,
 } from '@cluster/raft'
-import { Loop } from '@cluster/runtime'
+import { type Loop, Workers } from '@cluster/runtime'
 import { DEFAULT_VOTER_TIMEOUT_MS } from '../config/section.ts'
 import type { VoterPolicy } from './voter-policy.ts'
 
@@ -19,6 +19,7 @@ export interface AutopilotDeps {
   readonly policy?: VoterPolicy | undefined
   readonly raftSettings?: Omit<RaftConfigInput, 'id'> | undefined
   readonly voterTimeoutMs?: number | undefined
+  readonly workers?: Workers
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -64,7 +65,7 @@ export class Autopilot {
 
   constructor(deps: AutopilotDeps) {
     this.#deps = deps
-    const { raft, policy, clock, logger, voterTimeoutMs = DEFAULT_VOTER_TIMEOUT_MS } = deps
+    const { raft, policy, clock, workers = new Workers(deps), voterTimeoutMs = DEFAULT_VOTER_TIMEOUT_MS } = deps
     const { tickMs, electionTimeoutMs } = raftConfig.parse({ ...deps.raftSettings, id: raft.id })
     const electionTicks = Math.ceil(electionTimeoutMs / tickMs)
     this.#health = new HealthTracker({
@@ -81,7 +82,7 @@ export class Autopilot {
       await undefined
       return (await this.#check({ signal })) ? tickMs : undefined
     }
-    this.#loop = new Loop({ name: 'choosing the voters', intervalMs, clock, logger, run })
+    this.#loop = workers.add({ name: 'choosing the voters', intervalMs, run })
     this.#unsubscribe = [
       raft.onChange((change) => this.#onChange(change)),
       ...(policy ? [policy.onChange(() => this.#loop.trigger())] : []),

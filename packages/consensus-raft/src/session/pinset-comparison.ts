@@ -10,7 +10,7 @@ import {
   type Startable,
 } from '@cluster/interface'
 import type { RaftStatus } from '@cluster/raft'
-import { alertOf, callAll, Loop } from '@cluster/runtime'
+import { alertOf, callAll, type Loop, Workers } from '@cluster/runtime'
 import type { PinState } from '../log/pin-state.ts'
 import type { RaftRemote } from '../remote.ts'
 
@@ -26,6 +26,7 @@ export interface PinsetComparisonDeps {
   }
   readonly remote: Pick<RaftRemote, 'comparePinset'>
   readonly state: Pick<PinState, 'appliedIndex' | 'digestAt'>
+  readonly workers?: Workers
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -87,7 +88,7 @@ export class PinsetComparison implements Startable {
 
   constructor(deps: PinsetComparisonDeps) {
     this.#deps = deps
-    const { clock, logger } = deps
+    const { workers = new Workers(deps) } = deps
     const run = async (signal: AbortSignal) => {
       const awaiting = [...this.#awaitingComparison]
       await this.#compareWithMembers(signal).finally(() => {
@@ -99,7 +100,7 @@ export class PinsetComparison implements Startable {
       })
       return deps.members().some((peer) => this.#found.has(peer)) ? DIFFERING_INTERVAL_MS : undefined
     }
-    this.#loop = new Loop({ name: 'comparing pinsets', intervalMs: INTERVAL_MS, clock, logger, run })
+    this.#loop = workers.add({ name: 'comparing pinsets', intervalMs: INTERVAL_MS, run })
   }
 
   /** Sets the listener that is called when a majority of the voters agree on a pinset that differs from this peer's. */

@@ -8,6 +8,7 @@ import {
   type RaftTransport,
   type Request,
 } from '@cluster/raft'
+import type { Workers } from '@cluster/runtime'
 import type { ConsensusSettings } from '../config/section.ts'
 import { PinState } from '../log/pin-state.ts'
 import { withTraces } from '../log/traces.ts'
@@ -29,6 +30,8 @@ export interface RaftSessionDeps {
   clock: Clock
   random: Random
   logger: Logger
+  /** The runner of the peer, which reports the loops that fail. */
+  workers?: Workers
   raftStorage: RaftStorage
   raftTransport: RaftTransport
   /** Decides whether a message from another peer is passed to raft. By default, all messages are. */

@@ -1,5 +1,6 @@
 import type { Clock, Logger, MultiaddrText, PeerId, PeerNetwork } from '@cluster/interface'
 import type { StateStores } from '@cluster/pinset'
+import type { Workers } from '@cluster/runtime'
 import type { LogStatuses } from '../membership/log-statuses.ts'
 import type { MembershipPoller } from '../membership/poller.ts'
 import type { RaftRemote } from '../remote.ts'
@@ -32,6 +33,7 @@ export interface StartDeps extends EntryOptions {
   readonly stateStores: () => StateStores
   readonly waitForLeaderMs: number
   readonly backupsRotate: number
+  readonly workers?: Workers
   readonly clock: Clock
   readonly logger: Logger
   readonly signal: AbortSignal

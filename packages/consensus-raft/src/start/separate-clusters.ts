@@ -7,7 +7,7 @@ import {
   type Startable,
 } from '@cluster/interface'
 import type { LogStatus } from '@cluster/raft'
-import { alertOf, callAll, Loop } from '@cluster/runtime'
+import { alertOf, callAll, type Loop, Workers } from '@cluster/runtime'
 import type { StartDeps } from './deps.ts'
 import { membersOf } from './named-peers.ts'
 
@@ -17,7 +17,7 @@ const TTL_MS = 4 * INTERVAL_MS
 /** Any peer with the cluster secret can send a status. */
 const FOUND_MAX = 100
 
-type Deps = Pick<StartDeps, 'self' | 'namedPeers' | 'logStatuses' | 'clock' | 'logger'>
+type Deps = Pick<StartDeps, 'self' | 'namedPeers' | 'logStatuses' | 'workers' | 'clock' | 'logger'>
 
 /**
  * Reports a peer that runs another cluster, although one of the two names the other. The peer that has the name asks
@@ -36,8 +36,8 @@ export class SeparateClusters implements Startable {
     this.#own = own
     const named = [...new Set([...(deps.namedPeers ?? []), ...inPeerstore])]
     const run = (signal: AbortSignal) => this.#ask(named, signal)
-    const { clock, logger } = deps
-    this.#loop = new Loop({ name: 'looking for separate clusters', intervalMs: INTERVAL_MS, clock, logger, run })
+    const { workers = new Workers(deps) } = deps
+    this.#loop = workers.add({ name: 'looking for separate clusters', intervalMs: INTERVAL_MS, run })
   }
 
   /** The two logs have nothing in common, so they differ from the start. */

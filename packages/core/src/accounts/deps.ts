@@ -2,6 +2,7 @@ import type { AbortOptions, ConsensusSession, Random, SiteApi } from '@cluster/i
 import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
+import type { Workers } from '@cluster/runtime'
 import type { PinService, PinsDeps } from '../claims/index.ts'
 import type { AddDeps, FilesDeps } from '../content/index.ts'
 import type { ReplicaObserver } from '../holdings/observer.ts'
@@ -29,6 +30,7 @@ export type AccountServiceDeps = PinsDeps &
     readonly following: NonNullable<PeerHealthFacts['following']>
     readonly credentials: CredentialPolicy
     readonly random: Random
+    readonly workers: Workers
     /** Resolves when this peer has caught up after its start. */
     readonly whenReadable: (options: AbortOptions) => Promise<void>
   }

@@ -1,4 +1,4 @@
-import type { AccessToken, AccountsApi, AccountView, Scope, Startable } from '@cluster/interface'
+import type { AccessToken, AccountsApi, AccountView, Scope } from '@cluster/interface'
 import { ADMIN_ACCOUNT, SCOPES } from '@cluster/interface'
 import { lru } from '@cluster/runtime/lru'
 import type { AdminUpload } from '../content/index.ts'
@@ -7,9 +7,9 @@ import { bulkHandlers } from './bulk-handlers.ts'
 import { VersionComparer } from './compare.ts'
 import type { AccountDeps, AccountServiceDeps } from './deps.ts'
 import { adminHistory, type HistoryView } from './history.ts'
-import { requestCleanup } from './leader/cleanup.ts'
+import { addRequestCleanup } from './leader/cleanup.ts'
 import { NameFollower } from './leader/name-follower.ts'
-import { usageRecount } from './leader/recount.ts'
+import { addUsageRecount } from './leader/recount.ts'
 import { ChargeSharing } from './leader/sharing.ts'
 import { RequestWatcher } from './leader/watcher.ts'
 import { AccountStore } from './store.ts'
@@ -30,8 +30,6 @@ export class AccountService {
   readonly bulkHandlers: ReturnType<typeof bulkHandlers>
   readonly historyView: HistoryView
   readonly upload: AdminUpload
-  /** The background tasks. There are none if the consensus provider has no accounts. */
-  readonly tasks: readonly Startable[]
   readonly #deps: AccountDeps
   readonly #feed: RequestFeed
   readonly #running: RunningBytes = new Map()
@@ -49,16 +47,12 @@ export class AccountService {
     this.historyView = adminHistory(deps)
     this.upload = adminUpload(new AccountRequests(deps, ADMIN_ACCOUNT, SCOPES))
     this.#feed = new RequestFeed(deps)
-    this.tasks = deps.consensus.accountLog
-      ? [
-          new RequestWatcher(deps),
-          requestCleanup(deps),
-          usageRecount(deps),
-          new ChargeSharing(deps).task,
-          uses.task,
-          new NameFollower(deps).task,
-        ]
-      : []
+    if (deps.consensus.accountLog === undefined) return
+    new RequestWatcher(deps)
+    addRequestCleanup(deps)
+    addUsageRecount(deps)
+    new ChargeSharing(deps)
+    new NameFollower(deps)
   }
 
   viewOf(account: string, scopes: readonly Scope[]): AccountView {

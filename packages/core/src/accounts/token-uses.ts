@@ -1,5 +1,4 @@
-import type { AbortOptions, Startable } from '@cluster/interface'
-import { Loop } from '@cluster/runtime'
+import type { AbortOptions } from '@cluster/interface'
 import type { AccountDeps } from './deps.ts'
 
 const INTERVAL_MS = 5_000
@@ -9,15 +8,14 @@ const USES_PER_COMMAND = 2_000
 
 /** When tokens were last used. Each peer collects the uses through it, and commits them in one entry now and then. */
 export class TokenUses {
-  readonly task: Startable
   readonly #deps: AccountDeps
   readonly #unwritten = new Map<string, number>()
 
   constructor(deps: AccountDeps) {
-    const { clock, logger } = deps
     const run = (signal: AbortSignal) => this.#write({ signal })
     this.#deps = deps
-    this.task = new Loop({ name: 'recording the use of tokens', intervalMs: INTERVAL_MS, clock, logger, run })
+    if (deps.consensus.accountLog)
+      deps.workers.add({ name: 'recording the use of tokens', intervalMs: INTERVAL_MS, run })
   }
 
   record(id: string): void {
@@ -29,18 +27,13 @@ export class TokenUses {
   }
 
   async #write(options: AbortOptions): Promise<undefined> {
-    const { store, clock, logger } = this.#deps
+    const { store, clock } = this.#deps
     if (this.#unwritten.size === 0 || store.tables.version < 2) return
     const uses = [...this.#unwritten]
       .filter(([id]) => clock.now() - (store.tables.lastUse(id) ?? 0) >= RESOLUTION_MS)
       .slice(0, USES_PER_COMMAND)
     if (uses.length === 0) return
-    try {
-      await store.commit({ type: 'touch', uses }, options)
-      for (const [id, at] of uses) if (this.#unwritten.get(id) === at) this.#unwritten.delete(id)
-    } catch (err) {
-      // A missing leader is reported elsewhere, and the uses are kept for the next attempt.
-      logger.debug('cannot record the use of tokens', { err })
-    }
+    await store.commit({ type: 'touch', uses }, options)
+    for (const [id, at] of uses) if (this.#unwritten.get(id) === at) this.#unwritten.delete(id)
   }
 }

@@ -30,7 +30,7 @@ export async function createPeer(
 }
 
 function raftProvider(options: PeerOptions, context: ConsensusContext): RaftProvider {
-  const { self, network, remote, handshake, settings, clock, random, logger } = context
+  const { self, network, remote, handshake, settings, workers, clock, random, logger } = context
   const { initPeerset, bootstrap = [], bootstrapTimeoutMs = 0, folder } = options
   const { raftFolder = folder === undefined ? new MemoryFolder() : join(folder, 'raft') } = options
   // The log check is an RPC, which a transport that only carries raft's messages cannot make.
@@ -51,6 +51,7 @@ function raftProvider(options: PeerOptions, context: ConsensusContext): RaftProv
     network,
     remote,
     handshake,
+    workers,
     clock,
     random,
     logger,

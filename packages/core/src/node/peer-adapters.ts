@@ -24,6 +24,7 @@ import type {
   TrackerConfig,
   VerifiedStore,
 } from '@cluster/replica'
+import type { Workers } from '@cluster/runtime'
 import type { TrustedTimeStore } from '../claims/expiry/steady-clock.ts'
 import type { ConfirmationStore } from '../holdings/last-confirmed.ts'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from '../membership/monitor/informer/config.ts'
@@ -136,6 +137,7 @@ export interface PeerSettings extends ConsensusSettings {
 /** The adapters that the use cases need. The consensus provider has its own. */
 export type PeerPorts = Omit<PeerAdapters, keyof RaftAdapters | 'ipfs' | 'remote' | 'pubsub'> & {
   ipfs: IpfsPort & IpfsRemoval
+  workers: Workers
   remote: RemotePeers
   /** Chooses how metrics travel, given the other members. */
   pubsubOf: (others: () => readonly PeerId[], policy: ConsensusPolicy) => PubSub

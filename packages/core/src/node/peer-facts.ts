@@ -1,6 +1,6 @@
 import { type Clock, errorText, type IpfsConnector } from '@cluster/interface'
 import { type DiskSpace, diskSpaceOf, type MeasureSpaceDeps, measureSpace } from '@cluster/replica'
-import { within } from '@cluster/runtime'
+import { Stopwatch, within } from '@cluster/runtime'
 
 export interface IpfsFacts {
   /** Why IPFS is unreachable; undefined if it is reachable. */
@@ -63,12 +63,12 @@ export class PeerFacts {
   async #measure(): Promise<void> {
     const deps = this.#deps
     const { clock } = deps
-    const startMs = clock.monotonic()
+    using work = new Stopwatch(clock)
     try {
       const { used, free } = await within(clock, MEASURE_TIMEOUT_MS, {}, (to) => measureSpace(deps, undefined, to))
       const freeBytes = Math.max(0, Number(free))
       this.#storage = { freeBytes, totalBytes: Number(used) + freeBytes }
-      this.#reuseUntilMs = clock.monotonic() + (clock.monotonic() - startMs) * REUSE_FACTOR
+      this.#reuseUntilMs = clock.monotonic() + work.read() * REUSE_FACTOR
     } catch {
       // The disk informer logs why IPFS cannot measure its repository.
       this.#storage = undefined

@@ -13,6 +13,7 @@ import type {
 } from '@cluster/interface'
 import type { ClusterSettings } from '@cluster/peer-kit'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
+import type { Workers } from '@cluster/runtime'
 import type { Libp2p } from '@libp2p/interface'
 import type { ClusterNetwork } from './network.ts'
 import type { PeerAdapters, PeerSettings } from './peer-adapters.ts'
@@ -70,6 +71,8 @@ export interface ConsensusContext {
   /** Calls `handshake` on the provider of another peer. */
   readonly handshake: (peer: PeerId, message: string, options?: AbortOptions) => Promise<string>
   readonly settings: PeerSettings
+  /** Runs background loops. The peer reports those that keep failing, and stops them last. */
+  readonly workers: Workers
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger

@@ -13,7 +13,7 @@ import { ipfsPortOf } from '@cluster/peer-kit/ipfs'
 import { createRemotePeers, MemberReleases, peerHandlers, withReleases } from '@cluster/peer-kit/rpc'
 import { checkRepository, FolderDisk, recordRepository, releaseBallastToOpen, type StateDisk } from '@cluster/replica'
 import { metricCodec } from '@cluster/rpc'
-import { Stops, silentLogger, systemClock, systemRandom, unlessAborted } from '@cluster/runtime'
+import { Stops, silentLogger, systemClock, systemRandom, unlessAborted, Workers } from '@cluster/runtime'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
 import { credentialPolicyOf } from './credentials.ts'
 import { defaultSettings } from './default-settings.ts'
@@ -120,6 +120,8 @@ async function contextOf(options: PeerOptions, platform: Platform, stops: Stops)
   const logger = platform.logger.child('cluster')
   const releases = new MemberReleases({ ...platform, logger, remote: clientOn(bare), self, isConnected, connections })
   stops.add(() => releases.stop())
+  const workers = new Workers({ clock: platform.clock, logger })
+  stops.add(() => workers.stop())
   const network = withoutOldPeers(bare, releases)
   const remote = withReleases(clientOn(network), releases)
   const context: ConsensusContext = {
@@ -127,6 +129,7 @@ async function contextOf(options: PeerOptions, platform: Platform, stops: Stops)
     self,
     network,
     remote,
+    workers,
     handshake: (peer, message, call) => network.client.call(peer, 'Consensus.Standing', message, call),
     settings: { ...defaultSettings, ...settings, cluster: { ...defaultSettings.cluster, ...settings?.cluster } },
   }
@@ -150,7 +153,7 @@ async function open<Session extends ConsensusSession>(
   consensus: ConsensusFactory<Session>,
   { releases, stops, signal }: { releases: MemberReleases; stops: Stops; signal: AbortSignal },
 ) {
-  const { self, network, settings, clock, logger } = context
+  const { self, network, settings, workers, clock, logger } = context
   const { listeners } = options
   const ipfs = ipfsPortOf(options.ipfs, clock)
   const webhooks = new WebhooksSlot()
@@ -202,7 +205,7 @@ async function open<Session extends ConsensusSession>(
   await start(options.ipfs, ...(listeners ? [listeners] : []))
   await provider.prepare({ signal })
   const pubsubOf = pubsubFactory(options, context, subscribers, releases)
-  const disk = folder && new FolderDisk(folder.path, { clock, logger: logger.child('diskinfo') })
+  const disk = folder && new FolderDisk(folder.path, { workers, clock, logger: logger.child('diskinfo') })
   const { stateDisk = disk, freeBytes = ipfs.freeBytes } = options
   const ports = {
     version: 'library',

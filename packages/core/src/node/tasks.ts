@@ -1,8 +1,7 @@
-import type { Clock, Logger, PeerId, PeerSet, Startable } from '@cluster/interface'
+import type { PeerId, PeerSet, Startable } from '@cluster/interface'
 import { type IntervalKey, LIVE_SETTINGS, type LiveSettings, type PartSettings } from '@cluster/peer-kit'
 import type { Capacity, ControlledTracker } from '@cluster/replica'
-import { Loop } from '@cluster/runtime'
-import type { AccountService } from '../accounts/index.ts'
+import type { Loop, Workers } from '@cluster/runtime'
 import type { PinService } from '../claims/index.ts'
 import type { ReplicaObserver } from '../holdings/observer.ts'
 import type { MonitorService } from '../membership/monitor/index.ts'
@@ -11,6 +10,10 @@ import { decodePing } from '../membership/peers/identity.ts'
 import type { AdminStates, Connectivity } from '../membership/peers/index.ts'
 import type { Placement } from '../placement/index.ts'
 import type { StatusService } from '../status/index.ts'
+
+interface Stoppable {
+  stop(): unknown
+}
 
 export interface TasksDeps {
   readonly tracker: Pick<ControlledTracker, 'recoverAll'>
@@ -21,18 +24,18 @@ export interface TasksDeps {
   readonly adminStates: AdminStates
   readonly monitor: Pick<PubSubMonitor, 'onMetric'>
   readonly peerNames: Startable
-  readonly checker: Startable
+  readonly checker: Stoppable
+  readonly blockStore: Stoppable
+  readonly links: Stoppable
+  readonly steadyClock: Stoppable
   readonly replicas: ReplicaObserver
   readonly connectivity: Connectivity
   readonly monitoring: MonitorService
-  readonly historyMaintenance: Startable
   readonly placement: Placement
   readonly status: StatusService
   readonly pins: PinService
-  readonly accounts: AccountService
   readonly reclaimer: Startable
-  readonly clock: Clock
-  readonly logger: Logger
+  readonly workers: Workers
 }
 
 /** The background work of a peer, and the events by which one task wakes another. */
@@ -41,60 +44,42 @@ export class Tasks implements Startable {
   readonly #push: MonitorService['push']
   readonly #health: StatusService['health']
   readonly #reconciler: Placement['reconciler']
-  readonly #all: readonly Startable[]
+  /** The parts that listen to events or keep timers, besides their workers. */
+  readonly #parts: readonly Startable[]
   /** The tasks whose interval may change. */
   readonly #timed: readonly { readonly key: IntervalKey; readonly task: Loop }[]
-  #isRunning = false
   hasStarted = false
 
   constructor(deps: TasksDeps) {
-    const { settings, clock, logger, tracker, replicas, monitoring, status, placement, pins, accounts } = deps
+    const { settings, workers, tracker, replicas, monitoring, status, placement, pins } = deps
     this.#deps = deps
     this.#push = monitoring.push
     this.#health = status.health
     this.#reconciler = placement.reconciler
     const timed = (name: string, key: IntervalKey, run: (signal: AbortSignal) => Promise<void>) => ({
       key,
-      task: new Loop({
-        name,
-        intervalMs: () => settings[key],
-        clock,
-        logger,
-        run: async (signal) => void (await run(signal)),
-      }),
+      task: workers.add({ name, intervalMs: () => settings[key], run }),
     })
     this.#timed = [
-      timed('recover', 'pinRecoverIntervalMs', (signal) => drain(tracker.recoverAll({ signal }))),
-      timed('expiry', 'stateSyncIntervalMs', (signal) => pins.expire(signal)),
+      timed('recovering pins', 'pinRecoverIntervalMs', (signal) => drain(tracker.recoverAll({ signal }))),
+      timed('expiring pins', 'stateSyncIntervalMs', (signal) => pins.expire(signal)),
     ]
-    this.#all = [
-      deps.peerNames,
-      replicas.reporter,
-      this.#push,
-      monitoring.relay,
-      monitoring.announcer,
-      deps.reclaimer,
-      deps.capacity,
-      ...this.#timed.map(({ task }) => task),
-      deps.checker,
-      deps.historyMaintenance,
-      ...accounts.tasks,
-      this.#reconciler,
-      this.#health,
-    ]
+    this.#parts = [deps.peerNames, replicas.reporter, monitoring.announcer, deps.reclaimer, deps.capacity]
     this.#listen()
   }
 
   /** A failing task does not make this reject. */
   async start(): Promise<void> {
-    this.#isRunning = true
     this.hasStarted = true
-    for (const task of this.#all) await task.start()
+    for (const part of this.#parts) await part.start()
+    await this.#deps.workers.start()
   }
 
   async stop(): Promise<void> {
-    this.#isRunning = false
-    await Promise.all(this.#all.map((task) => task.stop()))
+    const { workers, checker, blockStore, links, steadyClock } = this.#deps
+    // All stop at once, since a worker may be waiting for a part.
+    await Promise.all([workers, ...this.#parts, checker, blockStore, links, this.#health].map((part) => part.stop()))
+    await steadyClock.stop()
   }
 
   /** Applies new settings. A task whose interval changed runs immediately. */
@@ -102,7 +87,7 @@ export class Tasks implements Startable {
     const { settings } = this.#deps
     const due = this.#timed.filter(({ key }) => next[key] !== settings[key])
     for (const key of LIVE_SETTINGS) Object.assign(settings, { [key]: next[key] })
-    if (!this.#isRunning) return
+    if (!this.#deps.workers.isRunning) return
     for (const { task } of due) task.trigger()
     // Publish metrics right away: other peers may need to know that this peer's `disable_repinning` setting or its tags
     // have changed.
@@ -131,7 +116,7 @@ export class Tasks implements Startable {
       // Publish all metrics now. The ping carries the changed admin record, and if this peer is no longer drained,
       // other peers need its informer metrics again.
       this.#push.again()
-      if (this.#isRunning) this.#reconciler.wake({ isUrgent: true })
+      this.#reconciler.wake({ isUrgent: true })
       this.#health.soon()
     })
     replicas.reporter.onOutOfSync(() => {

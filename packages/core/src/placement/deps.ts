@@ -15,6 +15,7 @@ import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { FailureLog, RemotePeers } from '@cluster/peer-kit/rpc'
 import type { ChangeFeed } from '@cluster/pinset'
 import type { Capacity, ControlledTracker, History, PinNeeds } from '@cluster/replica'
+import type { Workers } from '@cluster/runtime'
 import type { ReplicaObserver } from '../holdings/observer.ts'
 import type { UpDeps } from '../holdings/up.ts'
 import type { AdminStates, Connectivity, PeerService } from '../membership/peers/index.ts'
@@ -66,6 +67,7 @@ export interface PlacementDeps extends MoveDeps {
   readonly history: Pick<History, 'gracePeriods' | 'flush' | 'gap'>
   readonly changes: Pick<ChangeFeed, 'read'>
   readonly failureLog: FailureLog
+  readonly workers: Workers
   /** Waits until the uploads that this peer has accepted are in the pinset. Returns false if some still are not. */
   readonly uploadsFinished: (options: AbortOptions) => Promise<boolean>
 }

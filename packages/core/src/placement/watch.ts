@@ -1,5 +1,5 @@
 import type { AbortOptions } from '@cluster/interface'
-import { pause } from '@cluster/runtime'
+import { pause, Stopwatch } from '@cluster/runtime'
 import type { PlacementDeps } from './deps.ts'
 
 const INTERVAL_MS = 1_000
@@ -12,10 +12,13 @@ type Deps = Pick<PlacementDeps, 'clock' | 'replicas'>
  * Times a check, so that its caller can pause for as long. Reading replicas does not count: that is the work being waited
  * for, and it has to outpace new pins.
  */
-export function timeCheck({ clock, replicas }: Deps): () => number {
-  const now = () => clock.monotonic() - replicas.departureReads.spentMs
-  const startedAt = now()
-  return () => now() - startedAt
+export function timeCheck({ clock, replicas }: Deps): Pick<Stopwatch, 'read'> & Disposable {
+  const work = new Stopwatch(clock)
+  const { spentMs } = replicas.departureReads
+  return {
+    read: () => work.read() - (replicas.departureReads.spentMs - spentMs),
+    [Symbol.dispose]: () => work[Symbol.dispose](),
+  }
 }
 
 /**
@@ -24,8 +27,8 @@ export function timeCheck({ clock, replicas }: Deps): () => number {
  */
 export async function* polls(deps: Deps, { signal }: AbortOptions): AsyncIterable<void> {
   for (let intervalMs = FIRST_INTERVAL_MS; ; intervalMs = Math.min(INTERVAL_MS, 2 * intervalMs)) {
-    const tookMs = timeCheck(deps)
+    using check = timeCheck(deps)
     yield
-    await pause(deps.clock, Math.max(intervalMs, tookMs()), signal)
+    await pause(deps.clock, Math.max(intervalMs, check.read()), signal)
   }
 }

@@ -11,14 +11,13 @@ import type {
   Pin,
   PinListOptions,
   ReplicaHealth,
-  Startable,
   Timer,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import type { PartSettings } from '@cluster/peer-kit'
 import { DUTY_CYCLE, DutyCycle } from '@cluster/peer-kit'
 import type { History } from '@cluster/replica'
-import { alertOf, Loop } from '@cluster/runtime'
+import { alertOf, type Loop, Stopwatch, type Workers } from '@cluster/runtime'
 import type { ReplicaObserver, SurveyOptions } from '../holdings/observer.ts'
 import type { Report } from '../holdings/report.ts'
 import { type AdminStates, decodePing, pingLifetimeMs, WHOLE_CLUSTER } from '../membership/peers/index.ts'
@@ -35,6 +34,7 @@ export interface HealthDeps extends FaultAlertsDeps, UnfetchedDeps {
   readonly replicas: ReplicaObserver
   readonly history: Pick<History, 'onEntersOrLeaves'>
   readonly monitor: Pick<Monitor, 'latest'> & FaultAlertsDeps['monitor']
+  readonly workers: Workers
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -52,7 +52,7 @@ const INTERVAL_MIN_MS = 1_000
 const INTERVAL_PER_MEMBER_MS = 150
 
 /** Counts under-replicated and unavailable pins. Status, alerts, metrics and the dashboard all read these counts. */
-export class HealthMonitor implements Startable {
+export class HealthMonitor {
   readonly #deps: HealthDeps
   readonly #loop: Loop
   readonly #newPins: NewPins
@@ -60,7 +60,6 @@ export class HealthMonitor implements Startable {
   readonly #onExceptions: () => void
   #latest: Tally | undefined
   #alerts: readonly Alert[] = []
-  #startedAt: number | undefined
   #intervalMs = 0
   /** The next scheduled count starts no earlier than this time, in monotonic milliseconds. */
   #idleUntil = 0
@@ -72,28 +71,21 @@ export class HealthMonitor implements Startable {
    * under-replicated or on the wrong peers.
    */
   constructor(deps: HealthDeps, onExceptions: () => void) {
-    const { clock, logger, settings, replicas, history } = deps
+    const { clock, workers, settings, replicas, history } = deps
     this.#deps = deps
     this.#newPins = new NewPins(clock)
     this.#onExceptions = onExceptions
     const run = (signal: AbortSignal) => this.#run(signal)
-    this.#loop = new Loop({ name: 'counting replicas', intervalMs: settings.monitorPingIntervalMs, clock, logger, run })
+    this.#loop = workers.add({ name: 'counting replicas', intervalMs: settings.monitorPingIntervalMs, run })
     replicas.onChange(() => this.soon())
     history.onEntersOrLeaves((cid, pin) => {
       // Before its start, a peer replays old writes.
-      if (this.#startedAt !== undefined) this.#newPins.changed(cid, pin)
+      if (workers.isRunning) this.#newPins.changed(cid, pin)
     })
   }
 
-  start(): Promise<void> {
-    this.#startedAt = this.#deps.clock.monotonic()
-    return this.#loop.start()
-  }
-
-  stop(): Promise<void> {
+  stop(): void {
     this.#soon?.cancel()
-    this.#startedAt = undefined
-    return this.#loop.stop()
   }
 
   /** The latest numbers of unhealthy pins. Undefined until the first count has finished. */
@@ -107,8 +99,8 @@ export class HealthMonitor implements Startable {
 
   /** Schedules a recount of the replicas, as early as the limit on time spent counting (`DUTY_CYCLE`) allows. */
   soon(): void {
-    const { clock } = this.#deps
-    if (this.#soon !== undefined || this.#startedAt === undefined) return
+    const { clock, workers } = this.#deps
+    if (this.#soon !== undefined || !workers.isRunning) return
     this.#intervalMs = 0
     // The delay gives a new pin time to replicate before it is counted.
     this.#soon = clock.schedule(Math.max(this.#shortestMs, this.#idleUntil - clock.monotonic()), () => {
@@ -171,7 +163,7 @@ export class HealthMonitor implements Startable {
     const { replicas, adminStates, clock, settings, policy } = this.#deps
     const askedAt = clock.monotonic()
     using survey = await replicas.survey(options)
-    const startedAt = clock.monotonic()
+    using work = new Stopwatch(clock)
     const tally = await tallyOf({ ...this.#deps, newPins: this.#newPins }, survey, this.#latest)
     this.#newPins.keepOnly(tally.waiting, askedAt)
     const { counts, listed, exceptions } = tally
@@ -182,10 +174,10 @@ export class HealthMonitor implements Startable {
       0,
     )
     this.#idleUntil =
-      now + this.#counting.restAfter(now - startedAt) + Math.min(reportsMs / DUTY_CYCLE, settings.monitorPingIntervalMs)
+      now + this.#counting.restAfter(work.read()) + Math.min(reportsMs / DUTY_CYCLE, settings.monitorPingIntervalMs)
     // Right after startup, do not report pins as under-replicated until all members have replied. Connections are still
     // being established, so healthy members would appear to be down.
-    const isStarting = now - (this.#startedAt ?? now) < pingLifetimeMs(settings.monitorPingIntervalMs)
+    const isStarting = this.#deps.workers.uptimeMs < pingLifetimeMs(settings.monitorPingIntervalMs)
     const isEarly = this.#latest === undefined && isStarting && counts.underReplicated > 0
     const hasHeardAll = !policy.findsPeersByMetrics && reports.every(({ confirms }) => confirms)
     if ((!isEarly || hasHeardAll) && policy.watchesOtherPeers) this.#publish(tally, survey.reports)

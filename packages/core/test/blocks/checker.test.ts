@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ClusterError, type IpfsConnector, IpfsPinStatus, pinOf } from '@cluster/interface'
-import { pause } from '@cluster/runtime'
+import { pause, Workers } from '@cluster/runtime'
 import { MemoryLogger, SeededRandom, settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest'
 import type { CheckOptions } from '../../../replica/src/blocks/check/check.ts'
@@ -85,7 +85,9 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
   const trackerEvents = new EventEmitter<TrackerEvents>()
   const start = async (store = memory) => {
     trackerEvents.removeAllListeners()
+    const workers = new Workers({ clock, logger: new MemoryLogger() }).group()
     const checker = new ReplicaChecker({
+      workers,
       self: world.first.id,
       state: world.first.state,
       settings,
@@ -119,7 +121,7 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
     })
     onTestFinished(() => checker.stop())
     await checker.load()
-    await checker.start()
+    await workers.start()
     await settle()
     return checker
   }

@@ -2,6 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Clock } from '@cluster/interface'
+import { Workers } from '@cluster/runtime'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { SteadyClock, type TrustedTime, type TrustedTimeStore } from '../../src/claims/expiry/steady-clock.ts'
@@ -29,8 +30,10 @@ function machine(given?: TrustedTimeStore) {
     }
     const steady = new SteadyClock(clock, logger, store)
     await steady.load()
-    await steady.start()
-    return steady
+    const workers = new Workers({ clock, logger }).group()
+    steady.saveWith(workers)
+    await workers.start()
+    return { now: () => steady.now(), stop: () => workers.stop().then(() => steady.stop()) }
   }
   return { real, wall, start, log: () => logger.lines.map(({ text }) => text).join('\n') }
 }

@@ -1,5 +1,5 @@
 import { type Alert, type Clock, ClusterError, type PeerId } from '@cluster/interface'
-import { pause, silentLogger } from '@cluster/runtime'
+import { pause, silentLogger, Workers } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { metricOf } from '../../src/membership/monitor/informer/metric.ts'
@@ -82,7 +82,9 @@ class Group {
     })
     const adminStates = new AdminStates({ ...common, records: new AdminRecords(clock), store: undefined })
     const ipfs = { id: async () => ({ id: undefined, addresses: [], error: '' }) }
+    const workers = new Workers(common).group()
     const service = new MonitorService({
+      workers,
       ipfs: { acceptsAnyDag: () => false },
       ...common,
       monitor,
@@ -118,7 +120,7 @@ class Group {
     service.onRequest()
     await this.clock.advance(0)
     knowsMembers = true
-    for (const task of [monitor, service.push, service.relay]) await task.start()
+    for (const task of [monitor, workers]) await task.start()
   }
 
   askAll(): void {

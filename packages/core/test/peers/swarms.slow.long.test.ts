@@ -1,5 +1,6 @@
 import { type Metric, pinOf } from '@cluster/interface'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'
+import { Workers } from '@cluster/runtime'
 import { systemClock as clock, eventually, Kubo, kuboMissing, MemoryLogger, skipFor } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { defaultTrackerConfig } from '../../../replica/src/tracker/config.ts'
@@ -34,7 +35,9 @@ it('a real Kubo fetches from a member among a hundred that is not its neighbour'
   }
   const logger = new MemoryLogger()
   const ipfs = new KuboConnector({ config: ipfsHttpConfig.parse({ node_multiaddress: own.api }), clock, log: logger })
+  const workers = new Workers({ clock, logger }).group()
   const links = new SwarmLinks({
+    workers,
     self,
     ipfs,
     clock,
@@ -62,8 +65,8 @@ it('a real Kubo fetches from a member among a hundred that is not its neighbour'
     handover: async () => ({ held: 0, needed: 1 }),
   })
   state.onChange((changes) => tracker.apply(changes))
-  onTestFinished(async () => void (await Promise.all([tracker.stop(), links.stop(), ipfs.stop()])))
-  await links.start()
+  onTestFinished(async () => void (await Promise.all([tracker.stop(), workers.stop(), links.stop(), ipfs.stop()])))
+  await workers.start()
   await tracker.start()
   expect(await ipfs.swarmPeers()).toEqual([])
 

@@ -1,4 +1,5 @@
 import type { Metric, MultiaddrText } from '@cluster/interface'
+import { Workers } from '@cluster/runtime'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { completeFake } from '../../../replica/test/support/connector.ts'
@@ -35,7 +36,9 @@ const pingOf = (peer: string, addresses: readonly MultiaddrText[]): Metric => ({
 
 const start = async (intervalMs: number, changes: Partial<SwarmLinksDeps> = {}): Promise<SwarmLinks> => {
   const pings = new Map<string, Metric>()
+  const workers = new Workers({ clock, logger: new MemoryLogger() }).group()
   const links = new SwarmLinks({
+    workers,
     self: 'self',
     ipfs: completeFake({
       swarmPeers: async () => connected,
@@ -68,7 +71,7 @@ const start = async (intervalMs: number, changes: Partial<SwarmLinksDeps> = {}):
   links.onConnected(() => {
     notifications++
   })
-  await links.start()
+  await workers.start()
   return links
 }
 
@@ -162,7 +165,9 @@ describe('the links of one peer', () => {
   async function startAmong(count: number) {
     const members = Array.from({ length: count }, (_, i) => `peer ${String(i).padStart(2, '0')}`)
     const node = { peered: new Set<string>(), ever: new Set<string>(), most: 0, checks: 0, isStalled: false }
+    const workers = new Workers({ clock, logger: new MemoryLogger() }).group()
     const links = new SwarmLinks({
+      workers,
       self: 'peer 00',
       ipfs: completeFake({
         async swarmPeers() {
@@ -191,7 +196,7 @@ describe('the links of one peer', () => {
       clock,
       logger: new MemoryLogger(),
     })
-    await links.start()
+    await workers.start()
     await clock.advance(INTERVAL_MS)
     return { members, node, links }
   }

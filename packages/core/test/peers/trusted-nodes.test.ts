@@ -1,4 +1,5 @@
 import type { Metric, PeerId } from '@cluster/interface'
+import { Workers } from '@cluster/runtime'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { TrustedNodes } from '../../src/membership/peers/trusted-nodes.ts'
@@ -53,6 +54,7 @@ async function start({ findsPeersByMetrics = false } = {}) {
   }
   const access = { trust, hasStrangers: false, onStranger: subscribe('stranger') }
   const nodes = new TrustedNodes({
+    workers: new Workers({ clock, logger: new MemoryLogger() }),
     self: 'self',
     ipfs: { accessControl: () => access },
     peerSet: { storagePeers: () => world.members },

@@ -1,6 +1,7 @@
 import { openRaftSession, type RaftSession } from '@cluster/consensus-raft'
 import type { SessionHooks } from '@cluster/interface'
 import type { Configuration } from '@cluster/raft'
+import { Workers } from '@cluster/runtime'
 import { ipfsPortOf } from '../../../peer-kit/src/ipfs/index.ts'
 import { withReleases } from '../../../peer-kit/src/rpc/fallbacks.ts'
 import { MemberReleases, type MemberReleasesDeps } from '../../../peer-kit/src/rpc/member-releases.ts'
@@ -33,6 +34,7 @@ export async function composePeer(
     ...supplied,
     ipfs: ipfsPortOf(supplied.ipfs, supplied.clock),
     remote,
+    workers: new Workers({ clock, logger: logger.child('cluster') }),
     pubsubOf: () => supplied.pubsub,
   }
   const { peerWatchIntervalMs } = settings.cluster

@@ -3,7 +3,6 @@ import {
   type CidText,
   type Clock,
   isClusterError,
-  type Logger,
   type PeerId,
   type Pin,
   PinType,
@@ -14,7 +13,7 @@ import { parseCid } from '@cluster/interface/forms'
 import { pinnedHere } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { type BlockOwner, OWNERS_MAX } from '@cluster/peer-kit/rpc'
-import { Loop, unlessAborted, yieldToEventLoop } from '@cluster/runtime'
+import { type Loop, Stopwatch, unlessAborted, type Workers, yieldToEventLoop } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { isRecursive } from '../pins.ts'
 import { IndexStore } from './index-store.ts'
@@ -42,7 +41,7 @@ export interface BlockIndexDeps {
   /** Whether a pin holds a root that is published by its CID. */
   readonly isPublished: (pin: CidText) => Promise<boolean>
   readonly clock: Clock
-  readonly logger: Logger
+  readonly workers: Workers
 }
 
 /** A meta pin gets other shards if its content is added again. */
@@ -65,12 +64,15 @@ export class BlockIndex {
   #isFailing = false
 
   constructor(deps: BlockIndexDeps, served: ServedPins) {
-    const { clock, logger } = deps
     this.#deps = deps
     this.#served = served
     this.#store = new IndexStore(deps.indexFolder, () => this.#rescan())
-    const run = (signal: AbortSignal) => this.#run(signal)
-    this.#loop = new Loop({ name: 'indexing blocks', intervalMs: SWEEP_INTERVAL_MS, clock, logger, run })
+    this.#loop = deps.workers.add({
+      name: 'indexing blocks for the gateway',
+      intervalMs: SWEEP_INTERVAL_MS,
+      retryMs: (err) => (isClusterError(err, 'PEER_FULL') ? WHILE_FULL_MS : AFTER_FAILURE_MS),
+      run: (signal) => this.#run(signal),
+    })
     this.#loop.trigger()
   }
 
@@ -157,11 +159,8 @@ export class BlockIndex {
       if (this.#scans.done !== this.#scans.wanted) await this.#scan(signal)
       if (this.#isSweepDue && this.#deps.clock.monotonic() >= this.#sweepAt) await this.#sweep(signal)
     } catch (err) {
-      // The connector logs an unreachable IPFS node.
-      if (!this.#isFailing && !signal.aborted && !isClusterError(err, 'IPFS_UNREACHABLE'))
-        this.#deps.logger.warn('cannot index the blocks of pins: gateways may fail for CIDs inside a pin', { err })
       this.#isFailing = true
-      return isClusterError(err, 'PEER_FULL') ? WHILE_FULL_MS : AFTER_FAILURE_MS
+      throw err
     }
     this.#isFailing = false
     return this.isCurrent ? undefined : 0
@@ -200,7 +199,8 @@ export class BlockIndex {
     signal.throwIfAborted()
     if (!this.#isWanted(pin) || (await this.#store.versionOf(pin.cid)) === versionOf(pin)) return
     const { state, ipfs, clock } = this.#deps
-    const [startedAt, resets] = [clock.monotonic(), this.#store.resets]
+    const { resets } = this.#store
+    using work = new Stopwatch(clock)
     const options: { isOffline: true } & AbortOptions = { isOffline: true, signal }
     const read = (cid: CidText) => unlessAborted(ipfs.blockGet(cid, options), signal)
     let isComplete = true
@@ -223,7 +223,6 @@ export class BlockIndex {
     if (isComplete) return void this.#incomplete.delete(pin.cid)
     // A pin that does not fit here is queued when IPFS has fetched it.
     if (this.#incomplete.size < QUEUE_MAX / 2) this.#incomplete.add(pin.cid)
-    const now = clock.monotonic()
-    this.#retryAt = Math.max(this.#retryAt, now) + (now - startedAt) / RETRY_SHARE
+    this.#retryAt = Math.max(this.#retryAt, clock.monotonic()) + work.read() / RETRY_SHARE
   }
 }

@@ -9,12 +9,11 @@ import {
   type Pin,
   PinType,
   rulesOf,
-  type Startable,
   type StateChange,
   type StateReader,
 } from '@cluster/interface'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
-import { Loop, pause } from '@cluster/runtime'
+import { type Loop, pause, type Workers } from '@cluster/runtime'
 import { mayBeBackup } from '../check/backups.ts'
 
 /** DHT nodes keep a record for 48 hours, so it outlasts one failed renewal. */
@@ -32,6 +31,7 @@ export interface RootProviderDeps {
   isTakenDown(cid: CidText, signal: AbortSignal): Promise<boolean>
   /** Reads a block of a pin from any replica, never from the IPFS network. */
   readBlock(pin: Pin, cid: CidText, signal: AbortSignal): Promise<Uint8Array | undefined>
+  readonly workers: Workers
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -40,7 +40,7 @@ export interface RootProviderDeps {
  * Announces the roots of this peer's pins on the IPFS network (docs/reference/ipfs-network.md#announcing). The queues
  * hold only candidates: each is checked against the pinset when its turn comes, so an unpin needs no bookkeeping.
  */
-export class RootProvider implements Startable {
+export class RootProvider {
   readonly #deps: RootProviderDeps
   readonly #fresh = new Set<CidText>()
   readonly #renewals = new Set<CidText>()
@@ -48,29 +48,19 @@ export class RootProvider implements Startable {
   readonly #announced = new Set<CidText>()
   readonly #rounds: Loop
   readonly #sender: Loop
-  #isRunning = false
   #failures = 0
 
   constructor(deps: RootProviderDeps) {
     this.#deps = deps
-    const common = { intervalMs: RENEW_MS, clock: deps.clock, logger: deps.logger }
-    this.#rounds = new Loop({ ...common, name: 'reprovide', run: (signal) => this.#beginRound(signal) })
-    this.#sender = new Loop({ ...common, name: 'provide', run: (signal) => this.#drain(signal) })
-  }
-
-  start(): Promise<void> {
-    this.#isRunning = true
-    return this.#rounds.start()
-  }
-
-  async stop(): Promise<void> {
-    this.#isRunning = false
-    await Promise.all([this.#rounds.stop(), this.#sender.stop()])
+    const add = (name: string, run: (signal: AbortSignal) => Promise<void>) =>
+      deps.workers.add({ name, intervalMs: RENEW_MS, run })
+    this.#rounds = add('listing the pins to announce', (signal) => this.#beginRound(signal))
+    this.#sender = add('announcing pins', (signal) => this.#drain(signal))
   }
 
   /** A change can make content that is already stored announceable, as when an upload becomes a version. */
   apply(changes: readonly StateChange[]): void {
-    if (!this.#isRunning) return
+    if (!this.#deps.workers.isRunning) return
     for (const change of changes) {
       if (change.type === 'replaced') this.#rounds.trigger()
       else if (change.type === 'pin' && this.#isCandidate(change.pin)) this.consider(change.pin.cid)
@@ -78,7 +68,7 @@ export class RootProvider implements Startable {
   }
 
   consider(cid: CidText): void {
-    if (!this.#isRunning) return
+    if (!this.#deps.workers.isRunning) return
     addBounded(this.#fresh, cid)
     this.#sender.trigger()
   }

@@ -2,7 +2,7 @@ import { randomFillSync } from 'node:crypto'
 import { appendFile, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { type Clock, formatBytes, type Logger, type Startable } from '@cluster/interface'
-import { Loop } from '@cluster/runtime'
+import { type Loop, Workers } from '@cluster/runtime'
 import { measureDisk } from '@cluster/runtime/files'
 import { BALLAST_FILE } from '@cluster/runtime/folder-swap'
 
@@ -70,6 +70,7 @@ export interface BallastDeps {
   readonly folder: string
   readonly clock: Clock
   readonly logger: Logger
+  readonly workers?: Workers
   readonly onMeasured?: (space: DiskSpace) => void
 }
 
@@ -84,8 +85,9 @@ export class Ballast implements Startable {
 
   constructor(deps: BallastDeps) {
     this.#deps = deps
-    const name = `ballast of ${deps.folder}`
-    this.#loop = new Loop({ ...deps, name, intervalMs: MAX_INTERVAL_MS, run: () => this.#adjust() })
+    const { folder, workers = new Workers(deps) } = deps
+    const name = `watching the disk of ${folder}`
+    this.#loop = workers.add({ name, intervalMs: MAX_INTERVAL_MS, run: () => this.#adjust() })
   }
 
   start(): Promise<void> {

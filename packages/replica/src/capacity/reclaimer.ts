@@ -1,4 +1,5 @@
-import type { AbortOptions, CidText, Clock, Logger, Startable, Timer } from '@cluster/interface'
+import type { AbortOptions, CidText, Clock, Logger, Startable } from '@cluster/interface'
+import { type Loop, Stopwatch, type Workers } from '@cluster/runtime'
 import type { Capacity } from './capacity.ts'
 import type { PendingCollection } from './pending-collection.ts'
 
@@ -19,6 +20,7 @@ export interface ReclaimerDeps {
   /** Set with `auto_gc`. */
   autoGc?: { readonly checkIntervalMs: number; isDue(options: AbortOptions): Promise<boolean> } | undefined
   pending?: PendingCollection | undefined
+  workers: Workers
   clock: Clock
   logger: Logger
 }
@@ -30,98 +32,83 @@ export interface ReclaimerDeps {
  */
 export class Reclaimer implements Startable {
   readonly #deps: ReclaimerDeps
-  readonly #control = new AbortController()
+  readonly #loop: Loop
   #kept: readonly CidText[] = []
   #notBefore = Number.NEGATIVE_INFINITY
   /** Separate from `#notBefore`, so that a routine collection never delays one that a full disk needs. */
   #routineNotBefore = Number.NEGATIVE_INFINITY
-  #timer: Timer | undefined
-  #running: Promise<void> | undefined
-  #isFailing = false
+  #isStopped = false
   #saved: Promise<void> = Promise.resolve()
 
   constructor(deps: ReclaimerDeps) {
     this.#deps = deps
+    const intervalMs = () => this.#afterPause(this.#intervalMs)
+    this.#loop = deps.workers.add({ name: 'collecting garbage', intervalMs, run: (signal) => this.#run(signal) })
     deps.capacity.garbage.onWanted(() => {
       this.#save(true)
-      this.#schedule(DEBOUNCE_MS)
+      this.#loop.runIn(this.#afterPause(DEBOUNCE_MS))
     })
   }
 
   async start(): Promise<void> {
-    if (this.#deps.autoGc) this.#schedule(DEBOUNCE_MS)
+    if (this.#deps.autoGc) this.#loop.runIn(DEBOUNCE_MS)
     if (this.#deps.pending?.read()) this.#deps.capacity.garbage.roomNeeded()
   }
 
   #save(isPending: boolean): void {
     const { pending, logger } = this.#deps
-    if (this.#control.signal.aborted) return
+    if (this.#isStopped) return
     this.#saved = this.#saved
       .then(() => pending?.write(isPending))
       .catch((err: unknown) => logger.warn('cannot record whether a garbage collection is pending', { err }))
   }
 
-  #schedule(delayMs: number): void {
-    const { capacity, clock } = this.#deps
-    if (this.#running !== undefined || this.#control.signal.aborted) return
-    this.#timer?.cancel()
-    const pauseMs = capacity.garbage.isUrgent ? 0 : this.#notBefore - clock.monotonic()
-    this.#timer = clock.schedule(Math.max(pauseMs, delayMs), () => {
-      this.#running = this.#run()
-    })
-  }
-
   async stop(): Promise<void> {
-    this.#control.abort()
-    this.#timer?.cancel()
-    await this.#running
+    this.#isStopped = true
+    await this.#loop.stop()
     await this.#saved
   }
 
-  async #run(): Promise<void> {
-    const { capacity, content, autoGc, logger } = this.#deps
+  get #intervalMs(): number {
+    const { capacity, autoGc } = this.#deps
+    if (capacity.garbage.isBeingFreed) return DEBOUNCE_MS
+    if (capacity.garbage.isWanted || this.#kept.length > 0) return RETRY_MS
+    return autoGc?.checkIntervalMs ?? Number.POSITIVE_INFINITY
+  }
+
+  #afterPause(delayMs: number): number {
+    const { capacity, clock } = this.#deps
+    return capacity.garbage.isUrgent ? delayMs : Math.max(delayMs, this.#notBefore - clock.monotonic())
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    const { capacity, content, autoGc } = this.#deps
     const { garbage } = capacity
-    const { signal } = this.#control
-    try {
-      // A full disk is collected even if this fails.
-      const isDue = await autoGc?.isDue({ signal }).catch((err: unknown) => garbage.isWanted || Promise.reject(err))
-      if (garbage.isWanted || (this.#kept.length > 0 && (await content.isAnyCollectable(this.#kept, { signal }))))
-        await this.#collect(signal)
-      else if (isDue) await this.#collectDue(signal)
-      else this.#isFailing = false
-    } catch (err) {
-      if (!signal.aborted && !this.#isFailing)
-        logger.warn(`cannot collect garbage${garbage.isWanted ? ' after running out of disk space' : ''}; will retry`, {
-          err,
-        })
-      this.#isFailing = true
-    }
-    this.#running = undefined
-    if (garbage.isBeingFreed) this.#schedule(DEBOUNCE_MS)
-    else if (garbage.isWanted || this.#kept.length > 0) this.#schedule(RETRY_MS)
-    else if (autoGc) this.#schedule(autoGc.checkIntervalMs)
+    // A full disk is collected even if this fails.
+    const isDue = await autoGc?.isDue({ signal }).catch((err: unknown) => garbage.isWanted || Promise.reject(err))
+    if (garbage.isWanted || (this.#kept.length > 0 && (await content.isAnyCollectable(this.#kept, { signal }))))
+      await this.#collect(signal)
+    else if (isDue) await this.#collectDue(signal)
   }
 
   async #collectDue(signal: AbortSignal): Promise<void> {
     const { capacity, content, clock, logger } = this.#deps
-    const startedAt = clock.monotonic()
-    if (startedAt < this.#routineNotBefore) return
+    if (clock.monotonic() < this.#routineNotBefore) return
+    using work = new Stopwatch(clock)
     try {
       await content.collectUnattended({ signal, isFull: false })
     } finally {
-      this.#routineNotBefore = clock.monotonic() + PAUSE_FACTOR * (clock.monotonic() - startedAt)
+      this.#routineNotBefore = clock.monotonic() + PAUSE_FACTOR * work.read()
     }
-    this.#isFailing = false
     capacity.own.changed()
     logger.info('ran garbage collection for removed content whose grace period has ended')
   }
 
   async #collect(signal: AbortSignal): Promise<void> {
     const { capacity, content, clock, logger } = this.#deps
-    const startedAt = clock.monotonic()
+    using work = new Stopwatch(clock)
     this.#kept = await capacity.garbage.collect(() => content.collectUnattended({ signal, isFull: true }))
-    this.#isFailing = false
-    this.#notBefore = clock.monotonic() + PAUSE_FACTOR * (clock.monotonic() - startedAt)
+    this.#notBefore = clock.monotonic() + PAUSE_FACTOR * work.read()
     this.#save(capacity.garbage.isWanted || this.#kept.length > 0)
     capacity.own.changed()
     logger.info('ran garbage collection after running out of disk space')

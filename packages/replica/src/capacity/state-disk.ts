@@ -1,5 +1,5 @@
-import { type Clock, ClusterError, formatBytes, type Logger, type PeerId, type Startable } from '@cluster/interface'
-import { Ballast, type DiskSpace, diskSpaceOf } from './ballast.ts'
+import { ClusterError, formatBytes, type Logger, type PeerId, type Startable } from '@cluster/interface'
+import { Ballast, type BallastDeps, type DiskSpace, diskSpaceOf } from './ballast.ts'
 
 /** What a bulk request may spool even below the reserve, so that thousands of unpins still get through. */
 const SPOOL_ALLOWANCE = 1_000_000
@@ -35,10 +35,10 @@ export class FolderDisk implements StateDisk, Startable {
   readonly #ballast: Ballast
   readonly #listeners = new Set<() => void>()
 
-  constructor(folder: string, { clock, logger }: { clock: Clock; logger: Logger }) {
+  constructor(folder: string, deps: Omit<BallastDeps, 'folder' | 'onMeasured'>) {
     this.#folder = folder
-    this.#logger = logger
-    this.#ballast = new Ballast({ folder, clock, logger, onMeasured: (space) => this.#measured(space) })
+    this.#logger = deps.logger
+    this.#ballast = new Ballast({ ...deps, folder, onMeasured: (space) => this.#measured(space) })
   }
 
   async start(): Promise<void> {

@@ -1,6 +1,6 @@
-import { type AbortOptions, type Pin, pinOf, type Startable } from '@cluster/interface'
+import { type AbortOptions, type Pin, pinOf } from '@cluster/interface'
 import { sizeFromRoot } from '@cluster/peer-kit'
-import { Loop } from '@cluster/runtime'
+import { Stopwatch, type Workers } from '@cluster/runtime'
 import type { UndoDeps } from './deps.ts'
 import { fillGap } from './sync.ts'
 
@@ -15,39 +15,28 @@ const SOON_MS = 1_000
  * Fetches missing history entries from other peers, ends grace periods, enforces the retention and size limits, and
  * measures how much content is held for undo.
  */
-export class HistoryMaintenance implements Startable {
+export class HistoryMaintenance {
   readonly #deps: UndoDeps
-  readonly #loop: Loop
   #hasChanged = true
-  #isRunning = false
   #hadGap = false
   #nextExpiry = 0
   #pausedUntil = 0
 
-  constructor(deps: UndoDeps) {
-    const { clock, logger, history } = deps
+  constructor(deps: UndoDeps, workers: Workers) {
+    const { history } = deps
     this.#deps = deps
-    this.#loop = new Loop({ name: 'history', intervalMs: INTERVAL_MS, clock, logger, run: (s) => this.#run(s) })
+    const loop = workers.add({ name: 'maintaining the history', intervalMs: INTERVAL_MS, run: (s) => this.#run(s) })
     history.onChange(() => {
       this.#hadGap ||= history.gap !== undefined
-      if (this.#isRunning && !this.#hasChanged) this.#loop.trigger()
+      if (!this.#hasChanged) loop.trigger()
       this.#hasChanged = true
     })
-  }
-
-  start(): Promise<void> {
-    this.#isRunning = true
-    this.#hadGap ||= this.#deps.history.gap !== undefined
-    return this.#loop.start()
-  }
-
-  stop(): Promise<void> {
-    return this.#loop.stop()
   }
 
   async #run(signal: AbortSignal): Promise<number | undefined> {
     const { history, tracker, capacity, clock, steadyClock, logger } = this.#deps
     const options = { signal }
+    this.#hadGap ||= history.gap !== undefined
     await history.grace.followClock(options)
     if (!(await fillGap(this.#deps, options))) return SOON_MS
     // The tracker postponed all unpins while history entries were missing, so run those unpins now.
@@ -66,12 +55,12 @@ export class HistoryMaintenance implements Startable {
         'the undo history is full and is dropping entries before history_retention has passed: raise history_max_bytes',
         { dropped },
       )
-    const started = clock.monotonic()
-    if (this.#hasChanged && started >= this.#pausedUntil) {
+    if (this.#hasChanged && clock.monotonic() >= this.#pausedUntil) {
+      using work = new Stopwatch(clock)
       await this.#measure(options)
       // During a long bulk removal, the content that is kept for undo changes constantly. Spend at most 10% of the time
       // measuring its size.
-      this.#pausedUntil = clock.monotonic() + Math.max(9 * (clock.monotonic() - started), SOON_MS)
+      this.#pausedUntil = clock.monotonic() + Math.max(9 * work.read(), SOON_MS)
     }
     const next = this.#hasChanged ? this.#pausedUntil - clock.monotonic() : this.#nextExpiry - steadyClock.now()
     return Math.min(Math.max(next, SOON_MS), INTERVAL_MS)

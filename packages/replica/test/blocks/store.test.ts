@@ -3,7 +3,7 @@ import { keyOf } from '@cluster/connector-kit'
 import { rawBlock, stream, tree } from '@cluster/connector-kit/testing'
 import { type Block, type CidText, type IpfsConnector, type Pin, pinOf } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
-import { unlessAborted } from '@cluster/runtime'
+import { unlessAborted, Workers } from '@cluster/runtime'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
@@ -33,6 +33,7 @@ async function* batch(upload: string, blocks: readonly Block[], sent = blocks): 
 
 /** A store, with a tracker that the test plays. */
 class Peer {
+  #workers: Workers | undefined
   readonly clock = new VirtualClock()
   readonly ipfs = new FakeIpfs()
   readonly node = new DagIpfs(this.ipfs)
@@ -57,7 +58,10 @@ class Peer {
 
   #start(): BlockStore {
     const { ipfs, state, operations, clock } = this
+    const workers = new Workers({ clock, logger: new MemoryLogger() }).group()
+    this.#workers = workers
     const store = new BlockStore({
+      workers,
       reader: {
         forPinning: () => ({
           pull: async () => this.supplied.map(({ data }) => data),
@@ -82,13 +86,13 @@ class Peer {
       clock,
       logger: new MemoryLogger(),
     })
-    void store.start()
-    onTestFinished(() => store.stop())
+    void workers.start()
+    onTestFinished(async () => void (await Promise.all([workers.stop(), store.stop()])))
     return store
   }
 
   async restart(): Promise<void> {
-    await this.store.stop()
+    await Promise.all([this.#workers?.stop(), this.store.stop()])
     this.operations.removeAllListeners()
     this.store = this.#start()
   }

@@ -11,7 +11,7 @@ import {
   type PinCallOptions,
   pinOf,
 } from '@cluster/interface'
-import { pause, withMethods } from '@cluster/runtime'
+import { pause, Workers, withMethods } from '@cluster/runtime'
 import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Capacity, type CapacityDeps } from '../../src/capacity/capacity.ts'
@@ -120,7 +120,7 @@ function setup(
   }
   const capacity = new Capacity({ ...deps, ipfs: completeFake(deps.ipfs) })
   const content = { collectUnattended: () => deps.collect().then(() => []), isAnyCollectable: async () => false }
-  const reclaimer = new Reclaimer({ ...deps, capacity, content })
+  const reclaimer = new Reclaimer({ ...deps, capacity, content, workers: new Workers(deps) })
   /** Resolves to the error, or to undefined if the pin succeeds. */
   const attempt = (pin: Pin, options?: PinCallOptions) =>
     capacity.ipfs.pin(pin, options).then(

@@ -6,7 +6,7 @@ import {
   scanTemporaryTokens,
   weightOf,
 } from '@cluster/accounts'
-import { type AbortOptions, nanosOf, type Startable } from '@cluster/interface'
+import { type AbortOptions, nanosOf } from '@cluster/interface'
 import {
   defaultHistorySettings,
   formatOperation,
@@ -15,7 +15,6 @@ import {
   parseOperation,
   plausibleTimes,
 } from '@cluster/peer-kit'
-import { Loop } from '@cluster/runtime'
 import { isPastForMajority } from '../../claims/index.ts'
 import type { AccountDeps } from '../deps.ts'
 import { pinOfRequest } from '../shapes.ts'
@@ -28,16 +27,16 @@ const HISTORY_MIN = 10_000
 const TOKEN_RETENTION_MS = 3_600_000
 
 /** On the leader, removes expired requests, expired temporary tokens and old history entries. */
-export function requestCleanup(deps: AccountDeps): Startable {
-  const { settings, store, clock, logger } = deps
-  const run = async (signal: AbortSignal): Promise<undefined> => {
+export function addRequestCleanup(deps: AccountDeps): void {
+  const { settings, store, workers } = deps
+  const run = async (signal: AbortSignal): Promise<void> => {
     if (!store.tables.isInUse || !isLeader(deps)) return
     await removeExpired(deps, { signal })
     await purgeTokens(deps, { signal })
     for await (const name of namesWithHistory(store.rows, { signal })) await pruneHistory(deps, name, { signal })
   }
   const intervalMs = () => Math.min(settings.stateSyncIntervalMs, INTERVAL_MAX_MS)
-  return new Loop({ name: 'expiring pin requests', intervalMs, clock, logger, run })
+  workers.add({ name: 'expiring pin requests', intervalMs, run })
 }
 
 /** As with pins, a majority of the voters' clocks must agree, so that one wrong clock cannot cause data loss. */

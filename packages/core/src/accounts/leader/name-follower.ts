@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from 'node:util'
 import { type StoredRequest, subjectOfKey } from '@cluster/accounts'
 import { type AbortOptions, ADMIN_ACCOUNT, errorText, followedPath, PinKey, pinMarks, SCOPES } from '@cluster/interface'
 import { formatOperation, IPNS_FOLLOW_INTERVAL_MS, newOperation } from '@cluster/peer-kit'
-import { Loop } from '@cluster/runtime'
 import { inParallel } from '@cluster/runtime/parallel'
 import type { AccountDeps } from '../deps.ts'
 import {
@@ -31,7 +30,6 @@ interface Failure {
 
 /** On the leader, looks up the paths that named pins follow, and makes each change a version. */
 export class NameFollower {
-  readonly task: Loop
   readonly #deps: AccountDeps
   readonly #requests: AccountRequests
   readonly #failures = new Map<string, Failure>()
@@ -40,11 +38,11 @@ export class NameFollower {
   #isStale = true
 
   constructor(deps: AccountDeps) {
-    const { settings, consensus, clock, logger } = deps
+    const { settings, consensus, workers } = deps
     this.#deps = deps
     this.#requests = new AccountRequests(deps, ADMIN_ACCOUNT, SCOPES)
     const intervalMs = settings.ipnsFollowIntervalMs ?? IPNS_FOLLOW_INTERVAL_MS
-    this.task = new Loop({ name: 'following names', intervalMs, clock, logger, run: (signal) => this.#run({ signal }) })
+    workers.add({ name: 'following names', intervalMs, run: (signal) => this.#run({ signal }) })
     consensus.accountLog?.onRows((writes) => {
       this.#isStale ||=
         writes?.some(({ key, value }) => subjectOfKey(key) === 'request' && value?.includes(PinKey.following)) ?? true

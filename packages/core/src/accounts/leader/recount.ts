@@ -1,6 +1,5 @@
 import { ownerNames, scanRequests } from '@cluster/accounts'
-import type { AbortOptions, Startable } from '@cluster/interface'
-import { Loop } from '@cluster/runtime'
+import type { AbortOptions } from '@cluster/interface'
 import type { AccountDeps } from '../deps.ts'
 import { isLeader } from './watcher.ts'
 
@@ -9,16 +8,16 @@ const INTERVAL_MS = 5_000
 const REQUESTS_PER_COMMAND = 100
 
 /** On the leader, migrates the usage after the switch to version 2 of the accounts. */
-export function usageRecount(deps: AccountDeps): Startable {
-  const { self, store, credentials, clock, logger } = deps
-  const run = async (signal: AbortSignal): Promise<undefined> => {
+export function addUsageRecount(deps: AccountDeps): void {
+  const { self, store, credentials, workers } = deps
+  const run = async (signal: AbortSignal): Promise<void> => {
     const { tables } = store
     if (tables.version < 2) return
     // A peer that has lost its disk gets the upgraded state without having been prepared.
     await credentials.prepareUpgradeOf(self, tables.version)
     if (!tables.isRecounted && isLeader(deps)) await recount(deps, { signal })
   }
-  return new Loop({ name: 'upgrading the accounts', intervalMs: INTERVAL_MS, clock, logger, run })
+  workers.add({ name: 'upgrading the accounts', intervalMs: INTERVAL_MS, run })
 }
 
 /** A request that is written meanwhile is charged by the new rules anyway, so one pass is enough. */

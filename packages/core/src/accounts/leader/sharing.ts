@@ -1,6 +1,5 @@
 import { openComparisons, type StoredRequest, scanNames, subjectOfKey, targetOf } from '@cluster/accounts'
-import { type AbortOptions, ADMIN_ACCOUNT, type RowWrite, type Startable } from '@cluster/interface'
-import { Loop } from '@cluster/runtime'
+import { type AbortOptions, ADMIN_ACCOUNT, type RowWrite } from '@cluster/interface'
 import type { AccountDeps } from '../deps.ts'
 import { isLeader } from './watcher.ts'
 
@@ -20,16 +19,14 @@ interface Due {
  * switch to version 3 of the accounts. The replicated state tells what is left to do, so the next leader continues.
  */
 export class ChargeSharing {
-  readonly task: Startable
   readonly #deps: AccountDeps
   /** The names that may have open comparisons. Undefined unless this peer is the leader. */
   #names: Map<string, Due> | undefined
 
   constructor(deps: AccountDeps) {
-    const { clock, logger, consensus } = deps
+    const { workers, consensus } = deps
     this.#deps = deps
-    const run = (signal: AbortSignal) => this.#run({ signal })
-    this.task = new Loop({ name: 'comparing versions', intervalMs: INTERVAL_MS, clock, logger, run })
+    workers.add({ name: 'comparing versions', intervalMs: INTERVAL_MS, run: (signal) => this.#run({ signal }) })
     consensus.accountLog?.onRows((writes) => this.#onRows(writes))
   }
 

@@ -6,10 +6,10 @@ import {
   type StoredRequest,
   subjectOfKey,
 } from '@cluster/accounts'
-import type { AbortOptions, RowWrite, Startable } from '@cluster/interface'
+import type { AbortOptions, RowWrite } from '@cluster/interface'
 import { formatOperation, newOperation } from '@cluster/peer-kit'
 import { PROGRESS_MAX } from '@cluster/peer-kit/rpc'
-import { Loop } from '@cluster/runtime'
+import type { Loop } from '@cluster/runtime'
 import type { AccountDeps } from '../deps.ts'
 import { releaseOutdated } from '../retention.ts'
 import { observe, type Pending, type Reads } from './observe.ts'
@@ -46,7 +46,7 @@ export const isLeader = ({ self, consensus }: AccountDeps): boolean => consensus
  * On the leader, follows requests until they are pinned, and removes those that a newer version has retired. Accounts
  * take turns. Its work list is an index in the replicated state, so the next leader continues where this one stops.
  */
-export class RequestWatcher implements Startable {
+export class RequestWatcher {
   readonly #deps: AccountDeps
   readonly #loop: Loop
   /** The accounts that may have pending requests. Undefined unless this peer is the leader. */
@@ -55,7 +55,7 @@ export class RequestWatcher implements Startable {
   #isAsleep = false
 
   constructor(deps: AccountDeps) {
-    const { clock, logger, consensus } = deps
+    const { workers, consensus } = deps
     this.#deps = deps
     const run = async (signal: AbortSignal) => {
       this.#isAsleep = false
@@ -63,16 +63,8 @@ export class RequestWatcher implements Startable {
       this.#isAsleep = delayMs > DELAY_MIN_MS && (this.#turns !== undefined || delayMs === UNUSED_MS)
       return delayMs
     }
-    this.#loop = new Loop({ name: 'watching pin requests', intervalMs: IDLE_MS, clock, logger, run })
+    this.#loop = workers.add({ name: 'watching pin requests', intervalMs: IDLE_MS, run })
     consensus.accountLog?.onRows((writes) => this.#onRows(writes))
-  }
-
-  start(): Promise<void> {
-    return this.#loop.start()
-  }
-
-  stop(): Promise<void> {
-    return this.#loop.stop()
   }
 
   #onRows(writes: readonly RowWrite[] | undefined): void {

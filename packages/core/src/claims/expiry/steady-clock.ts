@@ -1,6 +1,6 @@
-import type { Clock, Logger, Startable } from '@cluster/interface'
+import type { Clock, Logger } from '@cluster/interface'
 import { CLOCK_STEP_MS } from '@cluster/peer-kit'
-import { Loop, silentLogger } from '@cluster/runtime'
+import { silentLogger, type Workers } from '@cluster/runtime'
 
 /**
  * After a restart, downtime looks the same as a forward jump of the system clock. If the clock is at most this far
@@ -31,14 +31,13 @@ export interface TrustedTimeStore {
 /**
  * A clock that follows the system time, but accepts a forward jump only after an hour. Without the delay, a faulty time
  * server could make pins expire on all peers at once. If a store is given, the delay also applies across restarts. In
- * that case, call `load` before the first call to `now`, and call `start` to save the time periodically.
+ * that case, call `load` before the first call to `now`, and `saveWith` to save the time periodically.
  */
-export class SteadyClock implements Pick<Clock, 'now'>, Startable {
+export class SteadyClock implements Pick<Clock, 'now'> {
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #distrustMs: number
   readonly #store: TrustedTimeStore | undefined
-  readonly #saving: Loop
   /** The last trusted offset of the system clock from the monotonic clock. */
   #offset: number
   /** The untrusted offset, and the monotonic time from which it will be trusted. */
@@ -50,8 +49,6 @@ export class SteadyClock implements Pick<Clock, 'now'>, Startable {
     this.#logger = logger
     this.#store = store
     this.#offset = clock.now() - clock.monotonic()
-    const run = async () => void (await this.#save())
-    this.#saving = new Loop({ name: 'saving the trusted time', intervalMs: SAVE_INTERVAL_MS, clock, logger, run })
   }
 
   /** Continues from the time that was trusted when this peer last ran. */
@@ -75,12 +72,13 @@ export class SteadyClock implements Pick<Clock, 'now'>, Startable {
     )
   }
 
-  async start(): Promise<void> {
-    if (this.#store !== undefined) await this.#saving.start()
+  saveWith(workers: Workers): void {
+    if (this.#store === undefined) return
+    workers.add({ name: 'saving the trusted time', intervalMs: SAVE_INTERVAL_MS, run: () => this.#save() })
   }
 
+  /** Saves the time once more. */
   async stop(): Promise<void> {
-    await this.#saving.stop()
     await this.#save().catch((err: unknown) => this.#logger.warn('cannot save the trusted time', { err }))
   }
 

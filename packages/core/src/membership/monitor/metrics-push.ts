@@ -1,16 +1,7 @@
-import {
-  type Clock,
-  type Informer,
-  type Logger,
-  type Metric,
-  type Monitor,
-  nanosOf,
-  type PeerId,
-  type Startable,
-} from '@cluster/interface'
+import { type Clock, type Informer, type Metric, type Monitor, nanosOf, type PeerId } from '@cluster/interface'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { Capacity } from '@cluster/replica'
-import { Loop } from '@cluster/runtime'
+import type { Loop, Workers } from '@cluster/runtime'
 import type { AdminStates, LinksReport } from '../peers/index.ts'
 import { encodePing, type OwnIdentity, pingLifetimeMs } from '../peers/index.ts'
 import { USUAL_TTL_MS } from './lifetime.ts'
@@ -35,8 +26,8 @@ export interface MetricsPushDeps {
   tracker: { readonly pinsCompleted: number }
   adminStates: AdminStates
   capacity: { readonly own: Pick<Capacity['own'], 'onNews' | 'report'> }
+  workers: Workers
   clock: Clock
-  logger: Logger
 }
 
 /** Other peers can ask this peer to publish its metrics. This peer does so at most once per this interval. */
@@ -48,48 +39,40 @@ const STARTING_MS = 15_000
  * Publishes this peer's metrics: a ping every interval, and each informer's metrics at half their TTL. The ping never
  * waits for IPFS. It carries the last known IPFS ID, which is refreshed in parallel.
  */
-export class MetricsPush implements Startable {
+export class MetricsPush {
   readonly #clock: Clock
-  readonly #refresh: Loop
   readonly #pushes: readonly Loop[]
   readonly #ping: Loop
-  #startedAt: number | undefined
   #claimedInSync = false
   #requestedAt = Number.NEGATIVE_INFINITY
 
   constructor(deps: MetricsPushDeps) {
-    const { identity, informers, pingIntervalMs, relay, clock, logger } = deps
+    const { identity, informers, pingIntervalMs, relay, workers, clock } = deps
     this.#clock = clock
-    const loop = (name: string, intervalMs: number, run: (signal: AbortSignal) => Promise<number | undefined>) =>
-      new Loop({ name, intervalMs, clock, logger, run })
-    const ping = loop('ping', pingIntervalMs, async () => {
+    const refresh = async (signal: AbortSignal) => {
+      const before = identity.current.ipfsId
+      await identity.refresh(signal)
+      if (identity.current.ipfsId !== before) this.ping()
+    }
+    const ping = async () => {
       this.#claimedInSync = deps.isInSync()
       await relay.publish(pingMetric(deps))
       // A starting peer cannot claim `in_sync` yet, and until it does, every count of replicas queries it.
-      const isStarting = !this.#claimedInSync && clock.monotonic() - (this.#startedAt ?? 0) < STARTING_MS
+      const isStarting = !this.#claimedInSync && workers.uptimeMs < STARTING_MS
       return isStarting ? Math.min(pingIntervalMs, STARTING_MS) : undefined
-    })
-    this.#refresh = loop('refresh of the IPFS id', pingIntervalMs, async (signal) => {
-      const before = identity.current.ipfsId
-      await identity.refresh(signal)
-      if (identity.current.ipfsId !== before) ping.trigger()
-      return undefined
-    })
+    }
+    workers.add({ name: 'refreshing the IPFS ID', intervalMs: pingIntervalMs, run: refresh })
+    this.#ping = workers.add({ name: 'publishing the ping', intervalMs: pingIntervalMs, run: ping })
     const informing = informers.map((informer) =>
-      loop(`metrics ${informer.names.join()}`, informer.ttlMs / 2, (signal) => inform(informer, deps, signal)),
+      workers.add({
+        name: `publishing the metrics ${informer.names.join()}`,
+        intervalMs: informer.ttlMs / 2,
+        retryMs: () => informer.ttlMs / 4,
+        run: (signal) => inform(informer, deps, signal),
+      }),
     )
-    this.#ping = ping
-    this.#pushes = [ping, ...informing]
+    this.#pushes = [this.#ping, ...informing]
     deps.capacity.own.onNews(() => this.again())
-  }
-
-  async start(): Promise<void> {
-    this.#startedAt = this.#clock.monotonic()
-    for (const loop of [this.#refresh, ...this.#pushes]) await loop.start()
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all([this.#refresh, ...this.#pushes].map((loop) => loop.stop()))
   }
 
   /** Publishes all metrics immediately, because another peer has no current metrics from this peer. Rate-limited. */
@@ -110,13 +93,14 @@ export class MetricsPush implements Startable {
 
   /** Publishes the ping again, because its value has changed. */
   ping(): void {
-    if (this.#startedAt !== undefined) this.#ping.trigger()
+    this.#ping.trigger()
   }
 
-  /** Publishes all metrics again, because their values have changed. */
+  /**
+   * Publishes all metrics again, because their values have changed. Does nothing before the workers start: a joining peer
+   * is asked for its ID before it knows the members, and its ping would make all of them gossip.
+   */
   again(): void {
-    // A joining peer is asked for its ID before it knows the members. Its ping would make all of them gossip.
-    if (this.#startedAt === undefined) return
     for (const loop of this.#pushes) loop.trigger()
   }
 }
@@ -157,22 +141,12 @@ const pingMetric = ({
 })
 
 /**
- * Publishes an informer's valid metrics. After a failure, it retries once a quarter of their TTL has passed. A drained
- * peer only records its metrics locally. Go peers then allocate no pins to it, because they skip peers that publish no
- * metrics.
+ * Publishes an informer's valid metrics. A drained peer only records its metrics locally. Go peers then allocate no pins
+ * to it, because they skip peers that publish no metrics.
  */
-async function inform(
-  informer: Informer,
-  { self, adminStates, monitor, relay, logger }: MetricsPushDeps,
-  signal: AbortSignal,
-): Promise<number | undefined> {
+async function inform(informer: Informer, deps: MetricsPushDeps, signal: AbortSignal): Promise<void> {
+  const { self, adminStates, monitor, relay } = deps
   const metrics = await informer.metrics({ signal })
-  try {
-    const isDrained = adminStates.peers('drain').includes(self)
-    for (const metric of metrics) if (metric.valid) await (isDrained ? monitor.receive(metric) : relay.publish(metric))
-    return undefined
-  } catch (err) {
-    logger.warn('cannot publish metrics', { names: informer.names, err })
-    return informer.ttlMs / 4
-  }
+  const isDrained = adminStates.peers('drain').includes(self)
+  for (const metric of metrics) if (metric.valid) await (isDrained ? monitor.receive(metric) : relay.publish(metric))
 }

@@ -1,7 +1,7 @@
-import type { Clock, Logger, Metric, PeerId, PeerSet, Startable } from '@cluster/interface'
+import type { Clock, Logger, Metric, PeerId, PeerSet } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
-import { Loop, pause, within } from '@cluster/runtime'
+import { type Loop, pause, type Workers, within } from '@cluster/runtime'
 import { decodePing } from '../peers/index.ts'
 import { USUAL_TTL_MS } from './lifetime.ts'
 import type { PubSubMonitor } from './monitor.ts'
@@ -26,6 +26,7 @@ export interface RelayDeps {
   readonly monitor: PubSubMonitor
   readonly remote: Pick<RemotePeers, 'reportMetrics' | 'watchMetrics'>
   readonly isConnected: (peer: PeerId) => boolean
+  readonly workers: Workers
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -35,7 +36,7 @@ export interface RelayDeps {
  * (docs/internals/architecture.md#metrics). Falls back on gossip, whose messages grow with the square of the members, while this
  * peer or any other cannot use the hub.
  */
-export class MetricRelay implements Startable {
+export class MetricRelay {
   readonly #deps: RelayDeps
   readonly #watch: Loop
   readonly #report: Loop
@@ -48,32 +49,23 @@ export class MetricRelay implements Startable {
   #isCutOff = false
   /** The peers whose latest ping says that they do not use the hub. Go peers never do. */
   readonly #gossipers = new Set<PeerId>()
+  /** Undefined until the first read. */
   #mode: string | undefined
 
   constructor(deps: RelayDeps) {
-    const { self, monitor, clock, logger } = deps
+    const { self, monitor, workers } = deps
     this.#deps = deps
-    const common = { intervalMs: () => WAIT * this.#ttlMs, clock, logger }
-    this.#watch = new Loop({ ...common, name: 'reading metrics', run: (signal) => this.#readTable(signal) })
-    this.#report = new Loop({ ...common, name: 'reporting metrics', run: (signal) => this.#sendOwn(signal) })
+    const intervalMs = () => WAIT * this.#ttlMs
+    this.#watch = workers.add({ name: 'reading metrics', intervalMs, run: (signal) => this.#readTable(signal) })
+    this.#report = workers.add({ name: 'reporting metrics', intervalMs, run: (signal) => this.#sendOwn(signal) })
     monitor.onMetric(({ name, peer, value }) => {
       if (name !== 'ping' || peer === self || deps.policy.membershipOf(peer) !== 'member') return
       if (decodePing(value).isRelayed) this.#gossipers.delete(peer)
       else this.#gossipers.add(peer)
       this.#noteMode()
       // The cluster may just have become large, and then the newest member reports only to the hub.
-      if (this.#mode !== undefined && this.#read === undefined && peer === this.#usableHub()) this.#watch.trigger()
+      if (this.#read === undefined && peer === this.#usableHub()) this.#watch.trigger()
     })
-  }
-
-  async start(): Promise<void> {
-    this.#mode = this.#currentMode()
-    await this.#watch.start()
-  }
-
-  async stop(): Promise<void> {
-    this.#mode = undefined
-    await Promise.all([this.#watch.stop(), this.#report.stop()])
   }
 
   /** Calls the listener when all metrics must be published again: the ping has changed, or gossip now needs them. */
@@ -143,6 +135,7 @@ export class MetricRelay implements Startable {
   /** Returns the delay until the next read. */
   async #readTable(signal: AbortSignal): Promise<number | undefined> {
     const { self, monitor, clock } = this.#deps
+    this.#mode ??= this.#currentMode()
     const ttlMs = this.#ttlMs
     const hub = this.#usableHub()
     const isDone = !this.#isLarge || hub === self || (hub !== undefined && (await this.#readFrom(hub, signal)))

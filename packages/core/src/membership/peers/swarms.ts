@@ -1,7 +1,7 @@
-import type { AbortOptions, Clock, Logger, Metric, Monitor, PeerAddresses, PeerId, Startable } from '@cluster/interface'
+import type { AbortOptions, Clock, Logger, Metric, Monitor, PeerAddresses, PeerId } from '@cluster/interface'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { withoutLoopback, withPortMapping } from '@cluster/peerstore'
-import { inRotation, Loop, nearestFirst, within } from '@cluster/runtime'
+import { inRotation, type Loop, nearestFirst, type Workers, within } from '@cluster/runtime'
 import { decodePing } from './identity.ts'
 
 export interface SwarmLinksDeps {
@@ -16,6 +16,7 @@ export interface SwarmLinksDeps {
   /** Interval between connection checks. 0 disables them. */
   intervalMs: number
   hasStalledPins: () => boolean
+  workers: Workers
   clock: Clock
   logger: Logger
 }
@@ -40,9 +41,9 @@ interface Dial {
  * (docs/internals/content.md#connections-between-ipfs-nodes). IPFS can then fetch content from those nodes without a provider
  * lookup. If the node of a permanent link is new or has changed its address, it is dialed immediately.
  */
-export class SwarmLinks implements Startable {
+export class SwarmLinks {
   readonly #deps: SwarmLinksDeps
-  readonly #loop: Loop
+  readonly #loop: Loop | undefined
   readonly #stopped = new AbortController()
   /** The IPFS ID and addresses in the last ping of each member. */
   readonly #seen = new Map<PeerId, string>()
@@ -52,28 +53,18 @@ export class SwarmLinks implements Startable {
   #onConnected = () => {}
   #round = 0
   #nextRoundAt = 0
-  #unsubscribe: (() => void) | undefined
 
   constructor(deps: SwarmLinksDeps) {
     this.#deps = deps
-    const { intervalMs, clock, logger } = deps
-    const run = async (signal: AbortSignal) => {
-      await this.#check(signal)
-      return undefined
-    }
-    this.#loop = new Loop({ name: 'connecting IPFS nodes', intervalMs, clock, logger, run })
+    const { intervalMs, workers, monitor } = deps
+    if (intervalMs === 0) return
+    this.#loop = workers.add({ name: 'connecting IPFS nodes', intervalMs, run: (signal) => this.#check(signal) })
+    monitor.onMetric((metric) => workers.isRunning && this.#onPing(metric))
   }
 
-  async start(): Promise<void> {
-    if (this.#deps.intervalMs === 0) return
-    this.#unsubscribe = this.#deps.monitor.onMetric((metric) => this.#onPing(metric))
-    await this.#loop.start()
-  }
-
-  async stop(): Promise<void> {
+  /** Aborts the dials in progress. */
+  stop(): void {
     this.#stopped.abort()
-    this.#unsubscribe?.()
-    await this.#loop.stop()
   }
 
   /** Calls the listener when IPFS has connected to another member's node and can fetch content from it. */
@@ -84,7 +75,7 @@ export class SwarmLinks implements Startable {
   /** Call this after the local IPFS node restarts: it has lost its connections and needs them to fetch content. */
   connectNow(): void {
     this.#dials.clear()
-    if (this.#deps.intervalMs > 0) this.#loop.trigger()
+    this.#loop?.trigger()
   }
 
   /**
@@ -135,7 +126,7 @@ export class SwarmLinks implements Startable {
     if (this.#seen.get(peer) === node) return
     this.#seen.set(peer, node)
     this.#dials.delete(peer)
-    if (this.#permanent().includes(peer)) this.#loop.trigger()
+    if (this.#permanent().includes(peer)) this.#loop?.trigger()
   }
 
   async #check(signal: AbortSignal): Promise<void> {

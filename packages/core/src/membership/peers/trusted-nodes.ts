@@ -13,7 +13,7 @@ import type {
 } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
-import { Loop, within } from '@cluster/runtime'
+import { type Loop, type Workers, within } from '@cluster/runtime'
 import { decodePing } from './identity.ts'
 import type { PeerNames } from './peer-names.ts'
 
@@ -37,6 +37,7 @@ interface TrustedNodesDeps {
   remote: { id(peer: PeerId, options: AbortOptions): Promise<Pick<PeerInfo, 'ipfs'>> }
   connections: PeerConnections | undefined
   isConnected: (peer: PeerId) => boolean
+  workers: Workers
   clock: Clock
   logger: Logger
 }
@@ -57,9 +58,8 @@ export class TrustedNodes implements Startable {
 
   constructor(deps: TrustedNodesDeps) {
     this.#deps = deps
-    const run = async (signal: AbortSignal) => void this.#update(signal)
-    const { clock, logger } = deps
-    this.#loop = new Loop({ name: 'updating the trusted IPFS nodes', intervalMs: INTERVAL_MS, clock, logger, run })
+    const run = async (signal: AbortSignal) => this.#update(signal)
+    this.#loop = deps.workers.add({ name: 'updating the trusted IPFS nodes', intervalMs: INTERVAL_MS, run })
   }
 
   async start(): Promise<void> {

@@ -53,6 +53,7 @@ export function wireBlocks(inputs: BlockInputs): BlockParts {
     operations,
     autoGc,
     isLeaving: () => adminStates.has('leave', self) || !members().includes(self),
+    workers: inputs.common.workers,
     clock,
     logger: ports.logger.child('pintracker'),
   })

@@ -6,6 +6,7 @@ import type { MemberReleases } from '@cluster/peer-kit/rpc'
 import { FailureLog } from '@cluster/peer-kit/rpc'
 import { ChangeFeed } from '@cluster/pinset'
 import type { History, PinNeeds, TracedPins } from '@cluster/replica'
+import type { Workers } from '@cluster/runtime'
 import { type CredentialPolicy, pinNeedsOf } from '../../accounts/index.ts'
 import { SteadyClock } from '../../claims/expiry/steady-clock.ts'
 import type { MetricStore } from '../../membership/monitor/metric-store.ts'
@@ -31,7 +32,7 @@ export interface Opened {
 }
 
 export interface CommonInputs {
-  readonly ports: Shared & Pick<PeerPorts, 'ipfs' | 'logger' | 'trustedTime' | 'connections'>
+  readonly ports: Shared & Pick<PeerPorts, 'ipfs' | 'logger' | 'workers' | 'trustedTime' | 'connections'>
   readonly config: Pick<PeerSettings, 'cluster'>
   readonly opened: Opened
 }
@@ -43,6 +44,8 @@ export interface CommonParts extends Opened, Shared {
   readonly settings: PartSettings
   /** Logs as `cluster`. */
   readonly logger: Logger
+  /** The workers that run once this peer has caught up. Those that must run earlier are added to `ports.workers`. */
+  readonly workers: Workers
   readonly policy: ConsensusPolicy
   readonly peerSet: PeerSet
   readonly members: () => readonly PeerId[]
@@ -77,6 +80,8 @@ export function wireCommon({ ports, config, opened }: CommonInputs): CommonParts
   const settings = { ...config.cluster }
   const logger = ports.logger.child('cluster')
   const steadyClock = new SteadyClock(clock, logger, ports.trustedTime)
+  const workers = ports.workers.group()
+  steadyClock.saveWith(workers)
   const divergence = () => consensus.divergence()
   const gate = new ReadGate({ membership: consensus.readiness, clock, waitMs: READ_WAIT_MS, divergence })
   const catchUp = (options: AbortOptions) =>
@@ -94,6 +99,7 @@ export function wireCommon({ ports, config, opened }: CommonInputs): CommonParts
     isDisconnected: (peer) => peer !== self && !isConnected(peer) && (ports.connections?.isKept?.(peer) ?? true),
     settings,
     logger,
+    workers,
     peerSet,
     members,
     divergence,

@@ -15,7 +15,15 @@ import type { CommonParts } from './common.ts'
 export interface MembershipInputs {
   readonly ports: Pick<
     PeerPorts,
-    'logger' | 'adminStates' | 'peerNames' | 'peerNodes' | 'freeBytes' | 'pubsubOf' | 'metricCodec' | 'connections'
+    | 'logger'
+    | 'workers'
+    | 'adminStates'
+    | 'peerNames'
+    | 'peerNodes'
+    | 'freeBytes'
+    | 'pubsubOf'
+    | 'metricCodec'
+    | 'connections'
   >
   readonly config: Pick<
     PeerSettings,
@@ -77,6 +85,7 @@ export function wireMembership(inputs: MembershipInputs): MembershipParts {
     isTrusted: (peer) => peerSet.isTrusted(peer),
     intervalMs: config.connectSwarmsIntervalMs,
     hasStalledPins: () => operations.hasStalledPins,
+    workers: inputs.common.workers,
     clock,
     logger: ports.logger.child('ipfshttp'),
   })
@@ -89,6 +98,7 @@ export function wireMembership(inputs: MembershipInputs): MembershipParts {
     peerNames,
     remote,
     connections: ports.connections,
+    workers: ports.workers,
     isConnected,
     clock,
     logger,

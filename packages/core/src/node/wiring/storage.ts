@@ -35,6 +35,7 @@ export function wireStorage(inputs: StorageInputs): StorageParts {
     capacity,
     reader,
     verified,
+    workers: inputs.common.workers,
     random,
     clock,
     logger,

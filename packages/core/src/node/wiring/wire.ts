@@ -66,15 +66,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     cluster: clusterOf(services, features, tasks),
     unsubscribe: followPinset(parts),
     local: localPeerOf(parts, features),
-    background: [
-      common.steadyClock,
-      storage.adoption ?? [],
-      storage.ungatedTracker,
-      storage.blockStore,
-      membership.links,
-      services.publishing.provider ?? [],
-      tasks,
-    ].flat(),
+    background: [storage.adoption ?? [], storage.ungatedTracker, tasks].flat(),
     streams: [common.changes, services.accounts],
     rest: [
       membership.trustedNodes,

@@ -1,6 +1,7 @@
 import type { AbortOptions, PeerId, Pin } from '@cluster/interface'
 import { DutyCycle } from '@cluster/peer-kit'
 import { CidSet } from '@cluster/pinset'
+import { Stopwatch } from '@cluster/runtime'
 import type { Survey } from '../../holdings/survey.ts'
 import { WHOLE_CLUSTER } from '../../membership/peers/index.ts'
 import type { MoveDeps } from '../deps.ts'
@@ -85,7 +86,7 @@ export class Rebalancer {
 
   async #plan(survey: Survey, options: AbortOptions & { checksRoom: boolean }): Promise<Round> {
     const { clock } = this.#deps
-    const startedAt = clock.monotonic()
+    using planning = new Stopwatch(clock)
     const { transfers, count, stuck } = await planRebalance(this.#deps, survey, options)
     const now = clock.monotonic()
     return {
@@ -94,7 +95,7 @@ export class Rebalancer {
       moved: 0,
       lacksRoom: stuck.count > 0,
       usedUntil: now,
-      idleUntil: now + Math.max(REPLAN_MS, this.#planning.restAfter(now - startedAt)),
+      idleUntil: now + Math.max(REPLAN_MS, this.#planning.restAfter(planning.read())),
     }
   }
 

@@ -1,6 +1,6 @@
-import type { AbortOptions, CidText, PeerId, Startable } from '@cluster/interface'
+import type { AbortOptions, CidText, PeerId } from '@cluster/interface'
 import { DutyCycle } from '@cluster/peer-kit'
-import { Loop } from '@cluster/runtime'
+import { type Loop, Stopwatch } from '@cluster/runtime'
 import type { Report } from '../../holdings/report.ts'
 import type { Survey } from '../../holdings/survey.ts'
 import { WHOLE_CLUSTER } from '../../membership/peers/index.ts'
@@ -40,7 +40,7 @@ function mostUrgent(moves: readonly Move[]): Move[] {
  * level-triggered: each pass starts from fresh replica reports, so a pass may stop at any point, and any peer can take
  * over.
  */
-export class Reconciler implements Startable {
+export class Reconciler {
   readonly #deps: PlacementDeps
   readonly #moves: Loop
   readonly #leaves: Loop
@@ -68,21 +68,12 @@ export class Reconciler implements Startable {
     this.#deps = deps
     this.#gate = new CopyGate(deps)
     this.#rebalancer = new Rebalancer(deps, this.#gate)
-    const { clock, logger, settings } = deps
-    const common = { intervalMs: settings.monitorPingIntervalMs, clock, logger }
-    this.#moves = new Loop({ ...common, name: 'reconciling allocations', run: (signal) => this.#pass({ signal }) })
+    const { workers, settings } = deps
+    const intervalMs = settings.monitorPingIntervalMs
+    this.#moves = workers.add({ name: 'reconciling allocations', intervalMs, run: (signal) => this.#pass({ signal }) })
     // Remove leaving peers in a separate loop. A removal waits for uploads and for IPFS, and must not delay the
     // reallocation of pins.
-    this.#leaves = new Loop({ ...common, name: 'removing leaving peers', run: (signal) => this.#leave({ signal }) })
-  }
-
-  async start(): Promise<void> {
-    await this.#moves.start()
-    await this.#leaves.start()
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all([this.#moves.stop(), this.#leaves.stop()])
+    this.#leaves = workers.add({ name: 'removing leaving peers', intervalMs, run: (signal) => this.#leave({ signal }) })
   }
 
   /** Resolves when this peer has left the cluster. */
@@ -127,11 +118,11 @@ export class Reconciler implements Startable {
     const isCoordinator = coordinatorOf(deps) === self
     if (isCoordinator) await this.#endEvictions(survey)
     const planner = new Planner(deps, survey)
-    const startedAt = clock.monotonic()
+    using planning = new Stopwatch(clock)
     const fingerprint = `${planner.fingerprint} ${movers}`
     const moves = fingerprint === this.#settled ? [] : await this.#plan(survey, planner, movers, options)
     this.#settled = moves.length === 0 && !planner.hasRefused && planner.awaited.length === 0 ? fingerprint : undefined
-    const idleMs = this.#planning.restAfter(clock.monotonic() - startedAt)
+    const idleMs = this.#planning.restAfter(planning.read())
     const gate = this.#gate
     await gate.refresh(survey, movers.length, options)
     const { written, hasBacklog, isEager } = await this.#execute(moves, planner, options)
@@ -232,7 +223,7 @@ export class Reconciler implements Startable {
     const { self, adminStates, replicas, peerSet, policy } = this.#deps
     if (!policy.changesMembers) return undefined
     adminStates.revokeRecordsOf((peer) => !peerSet.storagePeers().includes(peer))
-    const tookMs = timeCheck(this.#deps)
+    using check = timeCheck(this.#deps)
     const leaving = adminStates.peers('leave')
     const leavesByItself = (report?: Report) =>
       report === undefined || (report.isReachable && report.kind === 'current')
@@ -243,6 +234,6 @@ export class Reconciler implements Startable {
       this.#left.resolve()
       this.#left = Promise.withResolvers()
     }
-    return leaving.length === 0 ? undefined : Math.max(BUSY_INTERVAL_MS, tookMs())
+    return leaving.length === 0 ? undefined : Math.max(BUSY_INTERVAL_MS, check.read())
   }
 }

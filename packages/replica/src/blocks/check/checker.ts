@@ -10,7 +10,6 @@ import {
   type ResumableRead,
   type ScanOptions,
   type ScrubStatus,
-  type Startable,
 } from '@cluster/interface'
 import { ExpiringSet, PolledTasks, type PollOptions, pinnedHere, scrubSettingsOf } from '@cluster/peer-kit'
 import { hasRoot, type IpfsPort, isPinned, isRootPinned } from '@cluster/peer-kit/ipfs'
@@ -61,7 +60,7 @@ const REPLACING_MAX = 32
  * Reads this peer's replicas from disk, for scrubs, `verify`, handovers and quotas. It has the tracker repair a
  * replica only if it has seen a bad block in it. See docs/internals/content.md#integrity-checks.
  */
-export class ReplicaChecker implements Startable {
+export class ReplicaChecker {
   readonly #deps: CheckerDeps
   readonly #queue = new CheckQueue()
   readonly #budget: DiskBudget
@@ -99,11 +98,6 @@ export class ReplicaChecker implements Startable {
   async load(): Promise<void> {
     await this.#scrubber.load()
     this.#unsubscribe = this.#deps.ipfs.onBadBlock((block) => this.reportBadBlock(block))
-  }
-
-  /** Starts the scrubs. Checks and reports work before that. */
-  start(): Promise<void> {
-    return this.#scrubber.start()
   }
 
   async stop(): Promise<void> {

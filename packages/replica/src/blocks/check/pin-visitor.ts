@@ -14,6 +14,7 @@ import {
 import type { ClusterSettings } from '@cluster/peer-kit'
 import { isIpfsUnreachable, pinnedHere } from '@cluster/peer-kit'
 import { type IpfsPort, isPinned } from '@cluster/peer-kit/ipfs'
+import type { Workers } from '@cluster/runtime'
 import type { Capacity } from '../../capacity/capacity.ts'
 import type { ControlledTracker } from '../../tracker/controlled-tracker.ts'
 import type { CheckOptions, CheckResult } from './check.ts'
@@ -32,6 +33,7 @@ export interface ScrubberDeps {
   readonly random: Random
   readonly clock: Clock
   readonly logger: Logger
+  readonly workers: Workers
 }
 
 /** Both keep within the limit for scrubs. */

@@ -1,5 +1,6 @@
 import type { ListOptions } from '@cluster/interface'
 import { pinnedHere } from '@cluster/peer-kit'
+import { Stopwatch } from '@cluster/runtime'
 import type { PinVisitor, ScrubberDeps } from './pin-visitor.ts'
 import type { Progress } from './progress.ts'
 import type { ScrubRecord } from './record.ts'
@@ -65,6 +66,7 @@ export class Sampler {
   async #quickCheck(quick: NonNullable<ScrubRecord['quick']>, signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#deps
     const startedAt = clock.monotonic()
+    using work = new Stopwatch(clock)
     if (quick.after === undefined) logger.warn('a block was lost, so this peer checks all its pins')
     for await (const pin of this.#visitor.pins(quick, signal)) {
       await this.#visitor.visit(pin, signal)
@@ -72,6 +74,6 @@ export class Sampler {
       await this.#progress.saveIfDue()
     }
     this.#progress.record.quick = undefined
-    this.#noQuickCheckUntil = startedAt + Math.max(MINUTE_MS, (clock.monotonic() - startedAt) / QUICK_DUTY_CYCLE)
+    this.#noQuickCheckUntil = startedAt + Math.max(MINUTE_MS, work.read() / QUICK_DUTY_CYCLE)
   }
 }

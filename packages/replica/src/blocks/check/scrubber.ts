@@ -1,8 +1,8 @@
 import { keyOf } from '@cluster/connector-kit'
-import { type Alert, type CidText, nanosOf, type ScrubStatus, type Startable } from '@cluster/interface'
+import { type Alert, type CidText, nanosOf, type ScrubStatus } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { scrubSettingsOf } from '@cluster/peer-kit'
-import { alertOf, Loop } from '@cluster/runtime'
+import { alertOf, type Loop } from '@cluster/runtime'
 import { FullScrub } from './full-scrub.ts'
 import { PinVisitor, type Reads, type ScrubberDeps } from './pin-visitor.ts'
 import { recentLoss, whyBehind } from './problems.ts'
@@ -18,7 +18,7 @@ const BAD_BLOCKS_MAX = 10_000
  * sample reads one path in a few pins, a quick check one path in all pins, and a scrub every block. See
  * docs/internals/content.md#scrubbing.
  */
-export class Scrubber implements Startable {
+export class Scrubber {
   readonly #deps: ScrubberDeps
   readonly #progress: Progress
   readonly #sampler: Sampler
@@ -31,7 +31,8 @@ export class Scrubber implements Startable {
   readonly #badBlocks = new Set<string>()
   #readingPaths: Promise<unknown> = Promise.resolve()
   #alerts: readonly Alert[] = []
-  #isRunning = false
+  /** A scrub waits for the first sample, which shows that IPFS is up. */
+  #hasSampled = false
 
   constructor(deps: ScrubberDeps, reads: Reads) {
     this.#deps = deps
@@ -40,31 +41,29 @@ export class Scrubber implements Startable {
     this.#sampler = new Sampler(deps, this.#progress, visitor)
     const urgentReads = () => this.#readingPaths
     this.#fullScrub = new FullScrub({ ...deps, scan: reads.scan, urgentReads }, this.#progress, visitor)
-    const loop = { intervalMs: SAMPLE_INTERVAL_MS, clock: deps.clock, logger: deps.logger }
     const readPaths = (signal: AbortSignal) => {
       const reading = this.#readPaths(signal)
-      this.#readingPaths = reading
+      this.#readingPaths = reading.catch(() => this.#sampler.widenNextSample())
       return reading
     }
-    this.#pathLoop = new Loop({ ...loop, name: 'verify', run: readPaths })
-    this.#scrubLoop = new Loop({
-      ...loop,
-      name: 'scrub',
-      run: async (signal) => void (await this.#fullScrub.run(signal)),
+    const scrub = async (signal: AbortSignal) => {
+      if (this.#hasSampled) await this.#fullScrub.run(signal)
+    }
+    const intervalMs = SAMPLE_INTERVAL_MS
+    this.#pathLoop = deps.workers.add({
+      name: 'sampling replicas',
+      intervalMs,
+      retryMs: () => OUTAGE_RETRY_MS,
+      run: readPaths,
     })
+    this.#scrubLoop = deps.workers.add({ name: 'scrubbing', intervalMs, run: scrub })
   }
 
   load(): Promise<void> {
     return this.#progress.load()
   }
 
-  async start(): Promise<void> {
-    this.#isRunning = this.#deps.ipfs.holdsBlocks()
-    this.#wake()
-  }
-
   async stop(): Promise<void> {
-    this.#isRunning = false
     await Promise.all([this.#pathLoop.stop(), this.#scrubLoop.stop()])
     await this.#progress.save()
   }
@@ -72,7 +71,7 @@ export class Scrubber implements Startable {
   /** Call this when IPFS is back after an outage. */
   sampleWidely(): void {
     this.#sampler.widenNextSample()
-    this.#wake()
+    this.#pathLoop.trigger()
   }
 
   /** Has a scrub find the pins of a bad block. Returns false if the block is known to be bad. */
@@ -106,7 +105,7 @@ export class Scrubber implements Startable {
     if (record.quick !== undefined) return
     record.quick = {}
     if (!record.scrub?.isExtra || record.scrub.retriedAt !== undefined) record.isExtraDue = true
-    this.#wake()
+    this.#pathLoop.trigger()
   }
 
   /** Counts the blocks of one attempt to repair a pin. A retry reports the blocks that are still bad again. */
@@ -158,25 +157,17 @@ export class Scrubber implements Startable {
     return this.#alerts
   }
 
-  #wake(): void {
-    if (this.#isRunning) this.#pathLoop.trigger()
+  get #isRunning(): boolean {
+    return this.#deps.workers.isRunning && this.#deps.ipfs.holdsBlocks()
   }
 
-  /** Returns the delay until the next run. Never rejects. */
-  async #readPaths(signal: AbortSignal): Promise<number> {
-    const { tracker, logger } = this.#deps
-    try {
-      await this.#progress.save()
-      for (const cid of this.#unrepaired.keys()) if (!tracker.isRepairing(cid)) this.#unrepaired.delete(cid)
-      if (this.#fullScrub.isSearchOver && this.#unrepaired.size === 0) this.#badBlocks.clear()
-      await this.#sampler.run(signal)
-      this.#scrubLoop.trigger()
-      return SAMPLE_INTERVAL_MS
-    } catch (err) {
-      // The connector has logged the outage.
-      if (!signal.aborted) logger.debug('cannot sample the replicas', { err })
-      this.#sampler.widenNextSample()
-      return OUTAGE_RETRY_MS
-    }
+  async #readPaths(signal: AbortSignal): Promise<void> {
+    if (!this.#isRunning) return
+    await this.#progress.save()
+    for (const cid of this.#unrepaired.keys()) if (!this.#deps.tracker.isRepairing(cid)) this.#unrepaired.delete(cid)
+    if (this.#fullScrub.isSearchOver && this.#unrepaired.size === 0) this.#badBlocks.clear()
+    await this.#sampler.run(signal)
+    this.#hasSampled = true
+    this.#scrubLoop.trigger()
   }
 }

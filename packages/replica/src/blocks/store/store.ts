@@ -10,7 +10,6 @@ import {
   isClusterError,
   type PeerId,
   type ReadAhead,
-  type Startable,
   type StateChange,
 } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
@@ -26,7 +25,7 @@ import {
   SHARED_BYTES,
   type SmallUpload,
 } from '@cluster/peer-kit/rpc'
-import { Batches, Loop, pause, unlessAborted, untilAborted, within } from '@cluster/runtime'
+import { Batches, type Loop, pause, unlessAborted, untilAborted, type Workers, within } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { UploadRoom } from '../../capacity/upload-room.ts'
 import { confirms, hadReplica, type Ledger } from '../../tracker/ledger.ts'
@@ -53,6 +52,7 @@ const RECURSIVE = { maxDepth: -1 }
 export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
   readonly ipfs: WriterDeps['ipfs'] & LeaseNodesDeps['ipfs']
   readonly ledger: Ledger
+  readonly workers: Workers
   readonly verified: VerifiedBlocks
   readonly reader: Pick<BlockReader, 'forPinning'>
   readonly links: { reaches(peer: PeerId, options: AbortOptions): Promise<boolean> }
@@ -79,7 +79,7 @@ export interface Collection extends RunningCollection {
 }
 
 /** Stores the blocks of uploads, each batch under a lease (docs/internals/content.md#how-an-upload-travels). */
-export class BlockStore implements Startable {
+export class BlockStore {
   readonly collections: Collections
   readonly #deps: BlockStoreDeps & { readonly gate: WriteGate; readonly leases: Leases; readonly copies: StoredCopies }
   readonly #nodes: LeaseNodes
@@ -87,12 +87,11 @@ export class BlockStore implements Startable {
   readonly #groups = new Batches<Batch, void>(SHARED_UPLOADS, (calls, options) =>
     writeGroup(this.#deps, calls, options),
   )
-  readonly #sweeps: Loop
   readonly #catchUps: Loop
   #recovery: Promise<void> | undefined
 
   constructor(deps: BlockStoreDeps) {
-    const { clock, logger } = deps
+    const { clock, workers } = deps
     this.#nodes = new LeaseNodes(deps)
     const gate = new WriteGate(clock)
     this.collections = new Collections(deps.ipfs)
@@ -100,26 +99,19 @@ export class BlockStore implements Startable {
     this.#deps = { ...deps, gate, leases, copies: new StoredCopies({ ...deps, gate }) }
     const run = async () => {
       leases.releaseExpired()
+      // The leases from before this start are recovered in the background, since that reads the whole ledger.
       await this.#recover()
-      return undefined
     }
-    this.#sweeps = new Loop({ name: 'ending the leases of uploads', intervalMs: SWEEP_INTERVAL_MS, clock, logger, run })
-    this.#catchUps = new Loop({
+    workers.add({ name: 'ending the leases of uploads', intervalMs: SWEEP_INTERVAL_MS, run })
+    this.#catchUps = workers.add({
       name: 'looking up the pins of uploads',
       intervalMs: SWEEP_INTERVAL_MS,
-      clock,
-      logger,
       run: (signal) => this.#catchUp(signal),
     })
   }
 
-  /** The leases from before this start are recovered in the background, since that reads the whole ledger. */
-  async start(): Promise<void> {
-    await Promise.all([this.#sweeps.start(), this.#catchUps.start()])
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all([this.#sweeps.stop(), this.#catchUps.stop(), this.#nodes.stop()])
+  stop(): Promise<void> {
+    return this.#nodes.stop()
   }
 
   /** Call this with each change of the pinset, after the tracker. */

@@ -50,6 +50,7 @@ export function wireAccounts(
     whenReadable: (options) => gate.pass(options),
     remote,
     random,
+    workers: inputs.common.workers,
     clock,
     steadyClock,
     logger,

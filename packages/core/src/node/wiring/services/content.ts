@@ -113,6 +113,7 @@ export function wireCollection(inputs: ServiceInputs, pins: GcDeps['pins']): Col
       isAnyCollectable: (kept, options) => isAnyCollectable(gcDeps, kept, options),
     },
     pending: ports.pendingCollection,
+    workers: ports.workers,
     clock,
     logger: ports.logger.child('diskinfo'),
   })

@@ -4,7 +4,6 @@ import type { ServiceInputs } from './inputs.ts'
 
 export interface HistoryParts {
   readonly undoDeps: UndoDeps
-  readonly historyMaintenance: HistoryMaintenance
 }
 
 export function wireHistory(inputs: ServiceInputs): HistoryParts {
@@ -25,5 +24,6 @@ export function wireHistory(inputs: ServiceInputs): HistoryParts {
     steadyClock: graceClock,
     logger,
   }
-  return { undoDeps, historyMaintenance: new HistoryMaintenance(undoDeps) }
+  new HistoryMaintenance(undoDeps, inputs.common.workers)
+  return { undoDeps }
 }

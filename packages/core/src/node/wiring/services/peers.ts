@@ -61,6 +61,7 @@ export function wirePeers(inputs: ServiceInputs): PeerParts {
       ...connectivity.report(),
       coordinator: appointeeOf({ self, replicas, policy, consensus, connectivity }),
     }),
+    workers: inputs.common.workers,
     clock,
     logger,
   })

@@ -42,6 +42,7 @@ export function wirePlacement(inputs: ServiceInputs, peers: PeerService): Placem
     history,
     changes,
     failureLog,
+    workers: inputs.common.workers,
     uploadsFinished: (options) => blockStore.uploadsFinished(options),
   })
 }

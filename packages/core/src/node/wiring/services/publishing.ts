@@ -31,7 +31,8 @@ export function wirePublishing(inputs: ServiceInputs, addDeps: AddDeps): Publish
     clock,
     steadyClock,
     logger,
-    gatewayLogger: inputs.ports.logger.child('gateway'),
+    workers: inputs.common.workers,
+    indexWorkers: inputs.ports.workers,
   })
   operations.on('pinned', (cid) => publishing.fetched(cid))
   return publishing

@@ -48,6 +48,7 @@ export function wireStatus(
     host,
     remote,
     failureLog,
+    workers: inputs.common.workers,
     clock,
     logger,
   })
