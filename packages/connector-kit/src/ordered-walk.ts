@@ -1,4 +1,4 @@
-import type { BlockRun, ReadAhead, ReadAheadClaim } from '@cluster/interface'
+import type { BlockRun, ReadAhead, ReadAheadBuffer } from '@cluster/interface'
 import { decodeCid, isIdentity } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
 import { INLINE_DEPTH_MAX } from './links.ts'
@@ -114,7 +114,7 @@ export function walkInOrder<Link extends Linked, Value>(
  * The links that are known and not yet yielded, in depth-first order. The **window** is their beginning, as far as the
  * blocks that have arrived and the limits of the reads in flight fit into a number of bytes. All of it is being read.
  */
-class Frontier<Link extends Linked, Value> implements ReadAheadClaim {
+class Frontier<Link extends Linked, Value> implements ReadAheadBuffer {
   /** The blocks that have arrived, and the limits of the reads in flight. */
   bytes = 0
   readonly #get: BlockGetter

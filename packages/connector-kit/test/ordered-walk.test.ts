@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import type { ReadAheadClaim } from '@cluster/interface'
+import type { ReadAheadBuffer } from '@cluster/interface'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
@@ -32,10 +32,10 @@ function sourceOf(
   }
   const root = add(tree)
   const blockOf = (cid: CID) => blocks.get(`${cid}`) ?? expect.unreachable()
-  const seen = { trips: 0, sentBytes: 0, singles: 0, heldMax: 0, claim: undefined as ReadAheadClaim | undefined }
+  const seen = { trips: 0, sentBytes: 0, singles: 0, heldMax: 0, buffer: undefined as ReadAheadBuffer | undefined }
   let trip: Promise<void> | undefined
   const roundTrip = () => {
-    seen.heldMax = Math.max(seen.heldMax, seen.claim?.bytes ?? 0)
+    seen.heldMax = Math.max(seen.heldMax, seen.buffer?.bytes ?? 0)
     trip ??= new Promise(setImmediate).then(() => {
       seen.trips++
       trip = undefined
@@ -63,8 +63,8 @@ function sourceOf(
         .slice(0, end < 0 ? undefined : end)
         .map((cid) => (lacksInRuns(blockOf(cid).number) ? undefined : send(cid)))
     },
-    allow(claim) {
-      seen.claim = claim
+    allow(buffer) {
+      seen.buffer = buffer
       return allowed
     },
   }
@@ -91,9 +91,9 @@ it('yields every block in depth-first order, whatever the runs return and whenev
   const property = fc.asyncProperty(tree, allowed, fc.nat(5), fc.nat(9), async (tree, allowed, lacking, releasing) => {
     const { walk, plain, seen, inOrder } = sourceOf(tree, { allowed, lacksInRuns: (number) => number % lacking === 0 })
     const numbers: number[] = []
-    for await (const number of walk()) if (numbers.push(number) % releasing === 0) seen.claim?.release()
+    for await (const number of walk()) if (numbers.push(number) % releasing === 0) seen.buffer?.release()
     expect(numbers).toEqual(inOrder)
-    expect(seen.claim?.bytes).toBe(0)
+    expect(seen.buffer?.bytes).toBe(0)
     expect(await Array.fromAsync(walk(plain))).toEqual(inOrder)
   })
   await fc.assert(property)
@@ -125,7 +125,7 @@ it('reads little ahead of a consumer that pauses, and less after it had to relea
     return seen.sentBytes - before
   }
   expect(await take()).toBeLessThanOrEqual(7 * MIB)
-  seen.claim?.release()
+  seen.buffer?.release()
   expect(await take()).toBeLessThanOrEqual(MIB)
 })
 

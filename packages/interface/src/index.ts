@@ -282,7 +282,7 @@ export type {
 export { privacyOf } from './privacy.ts'
 export { PINSET_BACKUP, PUBLIC_BACKUPS } from './public-backups.ts'
 export { HIDDEN_VALUE, publicUrl } from './public-url.ts'
-export type { BlockRun, PullRequest, ReadAhead, ReadAheadClaim } from './pull.ts'
+export type { BlockRun, PullRequest, ReadAhead, ReadAheadBuffer } from './pull.ts'
 export { replicationStatusOf, successorOf, withSuccessor } from './replacement.ts'
 export {
   isUnderReplicated,

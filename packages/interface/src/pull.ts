@@ -11,7 +11,7 @@ export interface PullRequest {
 }
 
 /** The memory that one walk of a DAG holds for reading ahead. */
-export interface ReadAheadClaim {
+export interface ReadAheadBuffer {
   readonly bytes: number
   /** Asks the walk to drop the blocks that it has read ahead. */
   release(): void
@@ -24,6 +24,6 @@ export interface ReadAhead<Cid = CidText> {
    * its place in the run is undefined, and all of them if the run is empty or the call fails.
    */
   pull(cids: readonly Cid[], request: PullRequest): Promise<BlockRun>
-  /** Returns the bytes that the claim may grow to. */
-  allow(claim: ReadAheadClaim): number
+  /** Returns the bytes that the buffer may grow to. */
+  allow(buffer: ReadAheadBuffer): number
 }

@@ -6,7 +6,7 @@ import {
   ClusterError,
   type PullRequest,
   type ReadAhead,
-  type ReadAheadClaim,
+  type ReadAheadBuffer,
 } from '@cluster/interface'
 
 /** The size of a default chunk. A download has the highest priority until it has read this much. */
@@ -52,7 +52,7 @@ interface Usage {
   long: number
   downloads: number
   /** With the monotonic time at which each last asked for room. */
-  readonly claims: Map<ReadAheadClaim, number>
+  readonly buffers: Map<ReadAheadBuffer, number>
 }
 
 /**
@@ -61,7 +61,7 @@ interface Usage {
  */
 export class ReadBudget {
   readonly #clock: Clock
-  readonly #usage: Usage = { small: 0, long: 0, downloads: 0, claims: new Map() }
+  readonly #usage: Usage = { small: 0, long: 0, downloads: 0, buffers: new Map() }
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -70,7 +70,10 @@ export class ReadBudget {
   /** Returns the reader of one download. Throws BUSY, as does the reader. */
   open(read: Read, options: DownloadOptions): BlockReader & { readonly readAhead: ReadAhead } {
     const download = new Download(this.#usage, this.#clock, read, options)
-    const readAhead: ReadAhead = { pull: (...args) => download.pull(...args), allow: (claim) => download.allow(claim) }
+    const readAhead: ReadAhead = {
+      pull: (...args) => download.pull(...args),
+      allow: (buffer) => download.allow(buffer),
+    }
     const reserve = (copies: number) => download.reserve(copies)
     return Object.assign((cid: CidText) => download.get(cid), { readAhead, reserve })
   }
@@ -83,7 +86,7 @@ class Download {
   readonly #pull: DownloadOptions['pull']
   readonly #signal: AbortSignal
   readonly #budgetBytes: number
-  readonly #claims = new Set<ReadAheadClaim>()
+  readonly #buffers = new Set<ReadAheadBuffer>()
   #kind: 'small' | 'long' = 'small'
   /** The download's share of the budget, for the block that it is fetching or sending. */
   #heldBytes = 0
@@ -131,24 +134,24 @@ class Download {
   }
 
   /** Makes room at the cost of blocks that wait for slow clients. */
-  allow(claim: ReadAheadClaim): number {
+  allow(buffer: ReadAheadBuffer): number {
     if (this.#signal.aborted) return 0
-    const { claims, small, long } = this.#usage
+    const { buffers, small, long } = this.#usage
     const now = this.#clock.monotonic()
     const total = Math.min(AHEAD_BYTES_MAX, this.#budgetBytes - small - long)
-    claims.delete(claim)
-    let taken = claims.keys().reduce((sum, { bytes }) => sum + bytes, 0)
-    for (const [other, askedAt] of claims) {
+    buffers.delete(buffer)
+    let taken = buffers.keys().reduce((sum, { bytes }) => sum + bytes, 0)
+    for (const [other, askedAt] of buffers) {
       if (now - askedAt < IDLE_MS) continue
       const { bytes } = other
       if (taken > total / 2) other.release()
       taken -= bytes - other.bytes
-      if (other.bytes === 0) claims.delete(other)
+      if (other.bytes === 0) buffers.delete(other)
     }
     // A small download never uses its share, and one is left for a download that starts.
-    const sharing = 2 + claims.keys().reduce((count, { bytes }) => count + Number(bytes > AHEAD_SHARE_MIN), 0)
-    claims.set(claim, now)
-    this.#claims.add(claim)
+    const sharing = 2 + buffers.keys().reduce((count, { bytes }) => count + Number(bytes > AHEAD_SHARE_MIN), 0)
+    buffers.set(buffer, now)
+    this.#buffers.add(buffer)
     return Math.max(0, Math.min(total - taken, Math.max(AHEAD_SHARE_MIN, total / sharing)))
   }
 
@@ -182,7 +185,7 @@ class Download {
   }
 
   #end(): void {
-    for (const claim of this.#claims) this.#usage.claims.delete(claim)
+    for (const buffer of this.#buffers) this.#usage.buffers.delete(buffer)
     this.#usage[this.#kind] -= this.#heldBytes
     this.#usage.downloads--
   }

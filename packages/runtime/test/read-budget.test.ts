@@ -11,8 +11,8 @@ function setUp(budgetBytes = 512 * MIB) {
   const open = () => {
     const control = new AbortController()
     const source = async (cid: string) => (cid === 'page' ? CHUNK.subarray(0, 100) : CHUNK)
-    const claim = { bytes: 0, release: () => void Object.assign(claim, { bytes: 0 }) }
-    return { read: budget.open(source, { signal: control.signal, budgetBytes }), claim, control }
+    const buffer = { bytes: 0, release: () => void Object.assign(buffer, { bytes: 0 }) }
+    return { read: budget.open(source, { signal: control.signal, budgetBytes }), buffer, control }
   }
   /** Starts downloads that read up to 8 MiB ahead, and whose clients take no more than the first chunk. */
   const play = async (count: number) => {
@@ -21,7 +21,7 @@ function setUp(budgetBytes = 512 * MIB) {
       const player = open()
       await player.read('0')
       player.read.reserve?.(2)
-      player.claim.bytes = Math.min(8 * MIB, player.read.readAhead.allow(player.claim))
+      player.buffer.bytes = Math.min(8 * MIB, player.read.readAhead.allow(player.buffer))
       players.push(player)
     }
     return players
@@ -31,14 +31,14 @@ function setUp(budgetBytes = 512 * MIB) {
 
 it('admits hundreds of slow downloads, which share 32 MiB of read-ahead', async () => {
   const players = await setUp().play(600)
-  expect(players.reduce((sum, { claim }) => sum + claim.bytes, 0)).toBeCloseTo(32 * MIB)
+  expect(players.reduce((sum, { buffer }) => sum + buffer.bytes, 0)).toBeCloseTo(32 * MIB)
 })
 
 it('shares the read-ahead equally, and leaves room for one more download', async () => {
   const { play } = setUp()
   const players = await play(4)
-  for (const { read, claim } of players) claim.bytes = read.readAhead.allow(claim)
-  const sizes = [...players, ...(await play(1))].map(({ claim }) => Math.round(claim.bytes / MIB))
+  for (const { read, buffer } of players) buffer.bytes = read.readAhead.allow(buffer)
+  const sizes = [...players, ...(await play(1))].map(({ buffer }) => Math.round(buffer.bytes / MIB))
   expect(sizes).toEqual([6, 6, 6, 6, 5])
 })
 
@@ -64,7 +64,7 @@ it('takes back all that a download held when it ends', async () => {
   const { play } = setUp(20 * MIB)
   for (let i = 0; i < 50; i++) {
     const [player] = await play(1)
-    expect(player?.claim.bytes).toBe(8 * MIB)
+    expect(player?.buffer.bytes).toBe(8 * MIB)
     player?.control.abort()
   }
 })
@@ -72,10 +72,10 @@ it('takes back all that a download held when it ends', async () => {
 it('gives the read-ahead of paused downloads to another', async () => {
   const { play, time } = setUp()
   const paused = await play(8)
-  expect((await play(1))[0]?.claim.bytes).toBe(0)
+  expect((await play(1))[0]?.buffer.bytes).toBe(0)
   time.now += 2_000
-  expect((await play(1))[0]?.claim.bytes).toBeGreaterThan(6 * MIB)
-  expect(paused[0]?.claim.bytes).toBe(0)
+  expect((await play(1))[0]?.buffer.bytes).toBeGreaterThan(6 * MIB)
+  expect(paused[0]?.buffer.bytes).toBe(0)
 })
 
 it('raises the priority of a run once its download waits for it', async () => {

@@ -4,7 +4,15 @@ import type { Loop, Workers } from '@cluster/runtime'
 import type { EventType, WebhookEvent } from './events.ts'
 import { DeliveryError, RETRY_MAX_MS } from './failure.ts'
 import { backoffMs, Lane, type Result } from './lane.ts'
-import { type Claim, type Entry, Queue, type QueueOptions, WARN_EVERY_MS, type Waiting, type Watch } from './queue.ts'
+import {
+  type DeliveryState,
+  type Entry,
+  Queue,
+  type QueueOptions,
+  WARN_EVERY_MS,
+  type Waiting,
+  type Watch,
+} from './queue.ts'
 import type { Receiver } from './receiver.ts'
 
 /** The entries of one round. It is also the limit of the RPCs that a round makes. */
@@ -25,7 +33,7 @@ export interface DelivererOptions extends QueueOptions {
   wants(type: EventType): boolean
   post(event: WebhookEvent, options: AbortOptions): Promise<void>
   /** What the preceding peers with the endpoint know. Lacks an ID if this peer is the first that could send it. */
-  claims(ids: readonly string[], options: AbortOptions): Promise<ReadonlyMap<string, Claim>>
+  statesOf(ids: readonly string[], options: AbortOptions): Promise<ReadonlyMap<string, DeliveryState>>
   observe(watches: readonly (Watch & { id: string })[], options: AbortOptions): Promise<readonly Outcome[]>
 }
 
@@ -112,11 +120,11 @@ export class Deliverer {
   /** Returns the entries that no preceding peer takes care of. */
   async #own(due: readonly Waiting[], signal: AbortSignal): Promise<Waiting[]> {
     const shared = due.flatMap(({ entry }) => (entry.isShared ? entry.id : []))
-    const claims = await this.#options.claims(shared, { signal })
+    const states = await this.#options.statesOf(shared, { signal })
     return due.filter((waiting) => {
-      const claim = claims.get(waiting.entry.id)
-      if (claim === undefined || (claim === 'unknown' && this.#ageOf(waiting) >= GRACE_MS)) return true
-      if (claim === 'finished') this.queue.finish(waiting.entry.id)
+      const state = states.get(waiting.entry.id)
+      if (state === undefined || (state === 'unknown' && this.#ageOf(waiting) >= GRACE_MS)) return true
+      if (state === 'finished') this.queue.finish(waiting.entry.id)
       else this.#checkLater(waiting)
       return false
     })

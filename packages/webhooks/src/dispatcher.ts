@@ -137,10 +137,10 @@ export class Dispatcher {
         receiver,
         wants: (type) => current.endpoint.events?.includes(type) ?? true,
         post: (event, options) => deps.post(current.endpoint, event, options),
-        claims: async (ids, options) =>
+        statesOf: async (ids, options) =>
           clock.monotonic() < this.#startingUntil
             ? new Map(ids.map((id) => [id, 'waiting']))
-            : this.#peers.claims(`${key} ${kind}`, ids, options),
+            : this.#peers.statesOf(`${key} ${kind}`, ids, options),
         observe: async (watches, options) => (deps.isReady() ? deps.observe(watches, options) : []),
       })
     return { current, label, receiver, since, alerts: delivererOf('alerts'), pins: delivererOf('pins') }
@@ -181,9 +181,9 @@ export class Dispatcher {
     const queue = this.#targets.get(key)?.[kind === 'alerts' ? kind : 'pins'].queue
     // Without a current pinset this peer cannot check replicas, so others must not wait for it.
     const isStuck = kind !== 'alerts' && !this.#deps.isReady()
-    const claims = queue && asked.ids.map((id) => queue.stateOf(id))
+    const states = queue && asked.ids.map((id) => queue.stateOf(id))
     return JSON.stringify({
-      claims: claims?.map((claim) => (isStuck && claim === 'waiting' ? 'unknown' : claim)),
+      claims: states?.map((state) => (isStuck && state === 'waiting' ? 'unknown' : state)),
     } satisfies Answer)
   }
 

@@ -2,7 +2,7 @@ import type { AbortOptions, Clock, Logger, PeerId } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import * as z from 'zod'
 import { BATCH_MAX } from './deliverer.ts'
-import type { Claim } from './queue.ts'
+import type { DeliveryState } from './queue.ts'
 
 /** Asks for the state of entries in one of the peer's queues, or for the start of an alert. */
 export const question = z.union([
@@ -13,6 +13,7 @@ export type Question = z.infer<typeof question>
 
 const answer = z.object({
   /** Missing if the peer does not have the endpoint. */
+  /** The state of each ID. The last release reads this name. */
   claims: z.array(z.enum(['waiting', 'finished', 'unknown'])).optional(),
   startsAt: z.int().min(0).max(8e15).optional(),
 })
@@ -42,14 +43,18 @@ export class Peers {
   }
 
   /** Asks the peers that precede this one, until each ID is accounted for. Usually the first peer knows them all. */
-  async claims(queue: string, ids: readonly string[], options: AbortOptions): Promise<ReadonlyMap<string, Claim>> {
-    const found = new Map<string, Claim>()
+  async statesOf(
+    queue: string,
+    ids: readonly string[],
+    options: AbortOptions,
+  ): Promise<ReadonlyMap<string, DeliveryState>> {
+    const found = new Map<string, DeliveryState>()
     let open = ids
     for (const peer of this.#deps.senders()) {
       if (peer === this.#deps.self || open.length === 0) break
-      const { claims } = await this.#ask(peer, { queue, ids: open }, options)
-      if (claims === undefined) continue
-      for (const [i, id] of open.entries()) found.set(id, claims[i] ?? 'unknown')
+      const { claims: states } = await this.#ask(peer, { queue, ids: open }, options)
+      if (states === undefined) continue
+      for (const [i, id] of open.entries()) found.set(id, states[i] ?? 'unknown')
       open = open.filter((id) => found.get(id) === 'unknown')
     }
     return found

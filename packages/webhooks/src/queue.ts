@@ -22,7 +22,7 @@ export type Entry = {
 export type Row = Entry | number
 
 /** What a queue knows of an entry. */
-export type Claim = 'waiting' | 'finished' | 'unknown'
+export type DeliveryState = 'waiting' | 'finished' | 'unknown'
 
 export interface Waiting {
   entry: Entry
@@ -68,7 +68,7 @@ export class Queue {
     return this.#waiting.size
   }
 
-  stateOf(id: string): Claim {
+  stateOf(id: string): DeliveryState {
     return this.#waiting.has(id) ? 'waiting' : this.#finished.has(id) ? 'finished' : 'unknown'
   }
 

@@ -4,11 +4,11 @@ import { inRotation, type Loop, nearestFirst, PEER_TIMEOUT_MS, pause, Workers, w
 import { clusterIdOf, pinsetPointOf } from '../fallbacks.ts'
 import type { RaftRemote } from '../remote.ts'
 import type { LogStatuses } from './log-statuses.ts'
-import { type Answer, type Answers, type Claim, type Mismatch, type OwnView, verdictOf } from './verdict.ts'
+import { type Answer, type Answers, type Mismatch, type OwnView, type RemovalReport, verdictOf } from './verdict.ts'
 
 const RETRY_MS = 500
 const SAMPLE_TIMEOUT_MS = 5_000
-const CLAIM_TIMEOUT_MS = 30_000
+const REPORT_TIMEOUT_MS = 30_000
 /** Maximum number of peersets requested per poll. Each lists all members, so asking all would cost their square. */
 const SAMPLE_SIZE = 8
 /** The interval between polls while there is no leader. */
@@ -72,22 +72,22 @@ export class MembershipPoller {
   }
 
   /**
-   * Whether a claim that this peer was removed is true. Keeps asking until that is decided. Calls `onCredible` before it
+   * Whether a report that this peer was removed is true. Keeps asking until that is decided. Calls `onCredible` before it
    * turns to the other peers.
    */
-  async confirm(own: OwnView, first: Claim, signal: AbortSignal, onCredible?: () => void): Promise<boolean> {
+  async confirm(own: OwnView, first: RemovalReport, signal: AbortSignal, onCredible?: () => void): Promise<boolean> {
     const { self, remote, clock, logger } = this.#deps
     const ask = async (peer: PeerId) => {
-      const answer = await this.#peersetOf(peer, CLAIM_TIMEOUT_MS, signal)
+      const answer = await this.#peersetOf(peer, REPORT_TIMEOUT_MS, signal)
       // Until a peer has started raft and has a peerset, its log status presents every member as a voter.
       return answer?.peerset?.includes(self) === false ? this.#statusOf(peer, signal) : answer
     }
-    let claim = first
+    let report = first
     let answers: Answers = new Map()
     for (let polls = 0; ; ) {
-      const step = verdictOf({ ...own, claim, answers, polls })
+      const step = verdictOf({ ...own, report, answers, polls })
       if (step.type === 'ask-pinset') {
-        claim = { ...claim, pinset: await pinsetPointOf(remote, claim.peer, step.ours, { signal }) }
+        report = { ...report, pinset: await pinsetPointOf(remote, report.peer, step.ours, { signal }) }
       } else if (step.type === 'ask-peers') {
         if (polls === 0) onCredible?.()
         if (polls === 2) logger.warn('waiting for a majority of the voters to confirm whether this peer was removed')

@@ -27,8 +27,8 @@ export interface OwnView {
   readonly lastWrite?: number | undefined
 }
 
-/** One peer's claim that this peer was removed: its peerset omits this peer. */
-export interface Claim {
+/** One peer's report that this peer was removed: its peerset omits this peer. */
+export interface RemovalReport {
   readonly peer: PeerId
   readonly peerset: readonly PeerId[]
   readonly clusterId?: string | undefined
@@ -43,8 +43,8 @@ export interface Facts extends OwnView {
   readonly answers: Answers
   /** The voters that remain, if this peer's own log has its removal. */
   readonly successors?: readonly PeerId[]
-  readonly claim?: Claim
-  /** How often the other peers have been polled about `claim`. */
+  readonly report?: RemovalReport
+  /** How often the other peers have been polled about `report`. */
   readonly polls?: number
 }
 
@@ -66,7 +66,7 @@ export type Verdict =
   | { readonly type: 'quorum-lost'; readonly advice: string }
   | { readonly type: 'unknown' }
 
-/** What must be asked before a claim can be judged. */
+/** What must be asked before a report can be judged. */
 export type Query =
   | { readonly type: 'ask-pinset'; readonly ours: PinsetPoint }
   | { readonly type: 'ask-peers'; readonly peers: readonly PeerId[] }
@@ -78,25 +78,25 @@ export type Query =
  * of the one in this peer's own log, or of one whose log continues this peer's. Silence never counts towards a majority.
  */
 export function verdictOf(facts: Facts): Verdict | Query {
-  const { self, answers, successors, claim } = facts
+  const { self, answers, successors, report } = facts
   if (successors !== undefined) {
     // The entry that removes this peer is committed once a majority of the remaining voters have it.
     const hasEntry = (peer: PeerId) => answers.get(peer)?.peerset?.includes(self) === false
     return { type: isMajority(successors, hasEntry) ? 'removed' : 'unknown' }
   }
-  if (claim !== undefined) return doubtAbout(claim, facts) ?? confirmationOf(claim, facts)
+  if (report !== undefined) return doubtAbout(report, facts) ?? confirmationOf(report, facts)
   return mismatchIn(facts) ?? lostQuorumIn(facts) ?? { type: isListed(facts) ? 'member' : 'unknown' }
 }
 
 /**
- * Returns undefined if the log behind a claim can be a continuation of this peer's log. A cluster that has removed this
+ * Returns undefined if the log behind a report can be a continuation of this peer's log. A cluster that has removed this
  * peer has all its writes, unlike a member that was rolled back or has lost its volume.
  */
-function doubtAbout(claim: Claim, own: OwnView): Verdict | Query | undefined {
+function doubtAbout(report: RemovalReport, own: OwnView): Verdict | Query | undefined {
   const { members, nonVoters = [], pinset: ours, lastWrite = 0 } = own
-  const theirs = claim.pinset
+  const theirs = report.pinset
   // A member with another cluster ID, as after `state recover` or the loss of its volume, has removed nobody.
-  if (!isSameClusterId(own.clusterId, claim.clusterId)) return FOREIGN
+  if (!isSameClusterId(own.clusterId, report.clusterId)) return FOREIGN
   if (ours !== undefined && theirs !== 'unsupported') {
     if (theirs === undefined) return { type: 'ask-pinset', ours }
     if (theirs.entry !== undefined && theirs.entry.index < ours.index) return FOREIGN
@@ -107,11 +107,11 @@ function doubtAbout(claim: Claim, own: OwnView): Verdict | Query | undefined {
   }
   // Digests cannot tell, as with Go peers. The peerset must then include a majority of the voters in this peer's log.
   const voters = members.filter((id) => !nonVoters.includes(id))
-  return isMajority(voters, (id) => claim.peerset.includes(id)) ? undefined : FOREIGN
+  return isMajority(voters, (id) => report.peerset.includes(id)) ? undefined : FOREIGN
 }
 
-/** Any log may be stale, including this peer's own, so only a peerset that is proven to be current confirms a claim. */
-function confirmationOf({ peerset, others = [] }: Claim, facts: Facts): Verdict | Query {
+/** Any log may be stale, including this peer's own, so only a peerset that is proven to be current confirms a report. */
+function confirmationOf({ peerset, others = [] }: RemovalReport, facts: Facts): Verdict | Query {
   const { self, nonVoters = [], clusterId, answers, polls = 0 } = facts
   // Non-voters may be many, so they are asked only if the others cannot decide.
   if (polls === 0) return { type: 'ask-peers', peers: peerset.filter((id) => !nonVoters.includes(id)) }

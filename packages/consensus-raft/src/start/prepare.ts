@@ -127,8 +127,8 @@ async function decide(deps: StartDeps, log: OwnLog, known: StartInput): Promise<
         const { members, nonVoters, lastWrite } = facts.disk
         const own = { self: deps.self, members, nonVoters, lastWrite, pinset: await pinsetOnDisk(deps) }
         // `nextStep` has compared the cluster IDs.
-        const claim = { peer: step.target.peer, peerset: [...step.target.cluster], others: members }
-        facts = { ...facts, wasRemoved: await deps.poller.confirm(own, claim, signal) }
+        const report = { peer: step.target.peer, peerset: [...step.target.cluster], others: members }
+        facts = { ...facts, wasRemoved: await deps.poller.confirm(own, report, signal) }
         break
       }
       case 'ask-who-has-a-log':

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type Answer, type Claim, type Facts, verdictOf } from '../../src/membership/verdict.ts'
+import { type Answer, type Facts, type RemovalReport, verdictOf } from '../../src/membership/verdict.ts'
 import { idsOf, statusOf } from './peersets.ts'
 
 type Given = Record<string, Answer>
@@ -35,11 +35,11 @@ test.each<[string, string, string, Given]>([
   expect(verdict(given, { successors: idsOf(successors) })).toEqual({ type })
 })
 
-describe('a claim that this peer was removed', () => {
+describe('a report that this peer was removed', () => {
   const pinset = { index: 7, digest: 'ours' }
   const few = idsOf('ac')
 
-  test.each<[string, string, Partial<Claim>, Partial<Facts>?]>([
+  test.each<[string, string, Partial<RemovalReport>, Partial<Facts>?]>([
     ['foreign', 'from another cluster', { clusterId: 'two' }],
     ['ask-pinset', 'from a peer without a cluster ID', {}],
     ['ask-peers', 'with the same digest, even if most voters are new', { clusterId: 'one', pinset, peerset: few }],
@@ -49,8 +49,8 @@ describe('a claim that this peer was removed', () => {
     ['ask-peers', 'without a digest, but with most voters', { pinset: { index: 0, digest: '' } }],
     ['foreign', 'from a Go peer without most voters', { pinset: 'unsupported', peerset: few }],
     ['foreign', 'without most voters, if a write is unapplied', { pinset, peerset: few }, { lastWrite: 8 }],
-  ])('leads to %s %s', (type, _, claim, own) => {
-    expect(verdict({}, { pinset, ...own, claim: { peer: 'a', peerset: idsOf('ab'), ...claim } }).type).toBe(type)
+  ])('leads to %s %s', (type, _, report, own) => {
+    expect(verdict({}, { pinset, ...own, report: { peer: 'a', peerset: idsOf('ab'), ...report } }).type).toBe(type)
   })
 
   test.each<[string, string, string, Given]>([
@@ -67,7 +67,7 @@ describe('a claim that this peer was removed', () => {
     ['ask-peers', 'the others were recovered', 'abc', { a: log('ABC'), b: log('BC', 'two'), c: log('BC', 'two') }],
     ['member', 'a peer lists it, and nothing proves a removal', 'ab', { a: log('AB'), b: has('abx') }],
   ])('leads to %s if %s', (type, _, peerset, given) => {
-    expect(verdict(given, { claim: { peer: 'a', peerset: idsOf(peerset) }, polls: 2 }).type).toBe(type)
+    expect(verdict(given, { report: { peer: 'a', peerset: idsOf(peerset) }, polls: 2 }).type).toBe(type)
   })
 })
 

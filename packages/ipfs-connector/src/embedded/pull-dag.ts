@@ -48,7 +48,7 @@ interface Link {
 export async function pullDag(deps: PullDeps, root: CID): Promise<boolean> {
   const { members, subtrees, signal, onBlock } = deps
   using source = new Source(deps)
-  const readAhead: ReadAhead<CID> = { pull: source.pull, allow: (claim) => members.allow(claim) }
+  const readAhead: ReadAhead<CID> = { pull: source.pull, allow: (buffer) => members.allow(buffer) }
   const reached = new FingerprintSet()
   const follow = ({ cid, ancestor: own }: Link, data: Uint8Array, isSkipped: boolean) => {
     const links = isSkipped ? [] : linksOf(cid, data)

@@ -46,7 +46,7 @@ export class Comparison {
   }
 
   /**
-   * Call this before the workers use the ledger, and before the peer is ready: a pin that has left the pinset can no
+   * Call this before the executor uses the ledger, and before the peer is ready: a pin that has left the pinset can no
    * longer be recognized as Go's. The first comparison reports a failure.
    */
   async claimGoPins(): Promise<void> {

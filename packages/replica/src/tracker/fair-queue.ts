@@ -43,7 +43,7 @@ const newLane = (): Lane => ({ front: new OrderedMap(), end: 'oldest' })
 const newShare = (): Share => ({ lanes: [newLane(), newLane(), newLane(), newLane(), newLane()], picks: 0 })
 
 /**
- * The operations that wait for one kind of worker. The accounts take turns. Each has five levels of priority, and
+ * The operations that wait for one kind of slot. The accounts take turns. Each has five levels of priority, and
  * within a level its operations are in arrival order (docs/internals/content.md#fairness-between-accounts).
  */
 export class FairQueue {

@@ -7,7 +7,7 @@ const LAST_PROBE_MS = 30_000
 const PROBE_TIMEOUT_MS = 10_000
 
 /**
- * Pauses the workers while IPFS is unreachable, so that the queued pins do not all fail. It probes IPFS with `id`
+ * Pauses the executor while IPFS is unreachable, so that the queued pins do not all fail. It probes IPFS with `id`
  * requests and exponential backoff from 1 s to 30 s. The Kubo connector also detects outages (`circuit.ts`), but
  * only to fail calls fast.
  */

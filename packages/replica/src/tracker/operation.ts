@@ -47,9 +47,9 @@ export type State = {
 } & (
   | /** In `OperationQueue`, since `queuedAt` in monotonic milliseconds. */
   { readonly phase: 'queued'; readonly queuedAt: number }
-  /** With a worker. */
+  /** Its attempt is running. */
   | { readonly phase: 'running'; readonly run: Run }
-  /** A worker still runs an attempt for an earlier target. Its outcome is ignored, and the operation is then queued. */
+  /** The executor still runs an attempt for an earlier target. Its outcome is ignored, and the operation is then queued. */
   | { readonly phase: 'superseded'; readonly run: Run }
   /** In `Retries`, until `retryAt` in wall-clock milliseconds. */
   | { readonly phase: 'backoff'; readonly error: Failure; readonly retryAt: number }

@@ -56,7 +56,7 @@ export class Operations extends EventEmitter<Events> {
   /** All operations except those that are packed into a backlog. */
   readonly #objects = new Map<CidText, Operation>()
   readonly #retries: Retries
-  /** The operations in the phase `outage`. Those that had not started stay queued, since the workers are paused. */
+  /** The operations in the phase `outage`. Those that had not started stay queued, since the executor is paused. */
   readonly #awaitingIpfs = new Set<Operation>()
   readonly #runs = new Set<Run>()
   #stopped = false
@@ -206,7 +206,7 @@ export class Operations extends EventEmitter<Events> {
     for (const operation of this.#awaitingIpfs) this.retry(operation)
   }
 
-  /** Lets a worker start an operation out of turn. A scheduled retry stays in place. */
+  /** Lets the executor start an operation out of turn. A scheduled retry stays in place. */
   take(operation: Operation): void {
     if (operation.state.phase === 'queued') this.queue.delete(operation)
     this.#awaitingIpfs.delete(operation)

@@ -22,6 +22,7 @@ import { isUnpinnable } from './attempt.ts'
 import { Comparison } from './comparison.ts'
 import type { TrackerDeps, TrackerEvents } from './deps.ts'
 import { listDeviations } from './deviations.ts'
+import { Executor } from './executor.ts'
 import { explain } from './explain.ts'
 import { ArrivingGoPins } from './go-pins.ts'
 import { Holders } from './holders.ts'
@@ -35,7 +36,6 @@ import { OVERFLOW_TEXT } from './overflow.ts'
 import { ReleasedPins } from './released-pins.ts'
 import { RepairReads } from './repair-reads.ts'
 import { countWork } from './work.ts'
-import { Workers } from './workers.ts'
 
 /**
  * How long the tracker remembers that IPFS lacks some content. If another member asks about that content during this
@@ -58,7 +58,7 @@ export class StatePinTracker implements PinTracker, Startable {
   readonly #lossCheck: LossCheck
   readonly #repairReads: RepairReads
   readonly #holders: Holders
-  readonly #workers: Workers
+  readonly #executor: Executor
   readonly #goPins: ArrivingGoPins
   readonly #listing: ListingDeps
   #pinsCompleted = 0
@@ -76,7 +76,7 @@ export class StatePinTracker implements PinTracker, Startable {
     this.#lossCheck = lossCheck
     this.#holders = new Holders(parts)
     this.#repairReads = new RepairReads(deps.clock)
-    this.#workers = new Workers({ ...parts, repairReads: this.#repairReads })
+    this.#executor = new Executor({ ...parts, repairReads: this.#repairReads })
     this.#goPins = new ArrivingGoPins(deps)
     this.#listing = parts
     this.released = new ReleasedPins(parts)
@@ -90,20 +90,20 @@ export class StatePinTracker implements PinTracker, Startable {
     })
   }
 
-  /** Starts the workers, and resumes any work left unfinished at the last stop. */
+  /** Starts the executor, and resumes any work left unfinished at the last stop. */
   async start(): Promise<void> {
     this.#started = true
     const { ipfs, logger } = this.#deps
     await this.#comparison.claimGoPins()
     if (!ipfs.mayUnpin()) logger.warn('unpin_disable is set: pins removed from the pinset stay pinned in IPFS')
-    this.#workers.start()
+    this.#executor.start()
     this.#comparison.restart('ledger')
   }
 
   /** Aborts all running operations. They are resumed at the next start. */
   async stop(): Promise<void> {
     for (const part of [this.#comparison, this.#operations, this.#holders, this.#watch]) part.stop()
-    await this.#workers.stop()
+    await this.#executor.stop()
   }
 
   /** Applies pinset changes, in log order. Does not wait for IPFS. */
@@ -122,8 +122,8 @@ export class StatePinTracker implements PinTracker, Startable {
       // same.
       else if (this.#started) this.#comparison.restart('ledger')
     }
-    this.#workers.bulkApplied(inBulk)
-    // Wake the workers only after queuing all changes, so that the pins can be batched into one request.
+    this.#executor.bulkApplied(inBulk)
+    // Wake the executor only after queuing all changes, so that the pins can be batched into one request.
     this.#operations.wake()
   }
 
@@ -197,7 +197,7 @@ export class StatePinTracker implements PinTracker, Startable {
    * Kubo does not ask a newly connected peer for content that it is already searching for.
    */
   restartSearches(): void {
-    this.#workers.restartSearches()
+    this.#executor.restartSearches()
   }
 
   pinQueueSize(): number {
@@ -239,7 +239,7 @@ export class StatePinTracker implements PinTracker, Startable {
     const operation = pending && explain(pending, this.#operations.queue, clock)
     const entry = await ledger.get(cid)
     const known = entry && (entry.state === 'pinned' || isDamaged(entry) ? 'held' : 'started')
-    return { cid, ledger: known, ipfsAway: this.#watch.outage, paused: this.#workers.paused, operation }
+    return { cid, ledger: known, ipfsAway: this.#watch.outage, paused: this.#executor.paused, operation }
   }
 
   isRepairing(cid: CidText): boolean {
@@ -248,7 +248,7 @@ export class StatePinTracker implements PinTracker, Startable {
 
   /** Resolves when the pins or unpins that are running now have ended or stalled. It holds up no others. */
   awaitRunning(kind: 'pins' | 'unpins', options: AbortOptions): Promise<void> {
-    return this.#workers.awaitRunning(kind, options)
+    return this.#executor.awaitRunning(kind, options)
   }
 
   /**
@@ -256,9 +256,9 @@ export class StatePinTracker implements PinTracker, Startable {
    * running downloads, and resolves when no pin is running.
    */
   async pause({ untilIdle, ...options }: { untilIdle: boolean } & AbortOptions): Promise<() => void> {
-    const resume = this.#workers.pausePins()
+    const resume = this.#executor.pausePins()
     try {
-      if (untilIdle) await this.#workers.endPins(options)
+      if (untilIdle) await this.#executor.endPins(options)
       return resume
     } catch (err) {
       resume()
@@ -293,7 +293,7 @@ export class StatePinTracker implements PinTracker, Startable {
       while (createsPin(operation.target) && runOf(operation) === undefined) {
         throwIfEnded()
         this.#operations.take(operation)
-        const failure = await this.#workers.pinIfHere(operation)
+        const failure = await this.#executor.pinIfHere(operation)
         if (failure === undefined) continue
         unpinned.push(operation.cid)
         // IPFS cannot pin these blocks. The collection keeps them if they may be the only copy.

@@ -7,7 +7,7 @@ export type QueueName = 'priority' | 'normal' | 'unpin'
 const FETCHES = ['check', 'member', 'search'] as const
 type Fetch = (typeof FETCHES)[number]
 /**
- * The kinds of worker. Reallocated pins (`remote`) have their own, because each unpin first waits for other peers to
+ * The kinds of slot. Reallocated pins (`remote`) have their own, because each unpin first waits for other peers to
  * confirm their replicas.
  */
 export type Pool = 'local' | Fetch | 'unpin' | 'remote'
@@ -52,7 +52,7 @@ export type QueueView = Pick<
   'maxSize' | 'batchable' | 'batchableInBulk' | 'fetchable' | 'isWaiting' | 'next' | 'nextLocal' | 'nextSingle'
 >
 
-/** The operations that wait for a worker, in one `FairQueue` for each kind of worker. */
+/** The operations that wait for a slot, in one `FairQueue` for each kind of slot. */
 export class OperationQueue {
   /** A backlog for each level that new operations enter. */
   readonly backlogs: readonly Backlog[] = Array.from({ length: 9 }, () => new Backlog())
@@ -196,7 +196,7 @@ export class OperationQueue {
     return this.#checking.has(operation)
   }
 
-  /** The queue that an operation is in, and about how many operations are ahead of it for the same workers. */
+  /** The queue that an operation is in, and about how many operations are ahead of it for the same slots. */
   whereIs(operation: Operation): { queue: QueueName; position: number } | undefined {
     if (operation.state.phase !== 'queued') return undefined
     const queue = !createsPin(operation.target) ? 'unpin' : operation.priority ? 'priority' : 'normal'

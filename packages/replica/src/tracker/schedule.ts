@@ -66,7 +66,7 @@ export type Decision =
   | { readonly type: 'wait'; readonly until: number | undefined }
 
 /**
- * Decides what the workers do next (docs/internals/content.md#pin-scheduling). It changes nothing, and its cost does not
+ * Decides what the executor does next (docs/internals/content.md#pin-scheduling). It changes nothing, and its cost does not
  * depend on the number of queued pins. The caller carries out the decision and asks again, until it is told to wait.
  */
 export function schedule(view: ScheduleView): Decision {

@@ -179,7 +179,7 @@ async function tryFetch(
 function limitedTo(bytesMax: number, members: ReadAhead, full: AbortController): ReadAhead {
   let bytes = 0
   return {
-    allow: (claim) => members.allow(claim),
+    allow: (buffer) => members.allow(buffer),
     async pull(cids, request) {
       const run = await members.pull(cids, request)
       for (const data of run) bytes += data?.length ?? 0

@@ -18,14 +18,14 @@ const STALL_CHECK_MS = 1_000
 /** Garbage collection does not wait for a pin that has received no block for this long. */
 const GC_STALL_MS = 60_000
 
-export interface WorkerDeps extends AttemptDeps {
+export interface ExecutorDeps extends AttemptDeps {
   readonly operations: Operations
   readonly watch: IpfsWatch
 }
 
 /** Runs operations in IPFS, and watches their progress. `schedule` decides what starts, and this class carries it out. */
-export class Workers {
-  readonly #deps: WorkerDeps
+export class Executor {
+  readonly #deps: ExecutorDeps
   readonly #pins = new Map<Operation, Run>()
   readonly #unpins = { unpin: new Map<Operation, Run>(), remote: new Map<Operation, Run>() }
   readonly #ended = new Set<() => void>()
@@ -43,7 +43,7 @@ export class Workers {
   #alarm: { readonly at: number; readonly timer: Timer } | undefined
   #batches = 0
 
-  constructor(deps: WorkerDeps) {
+  constructor(deps: ExecutorDeps) {
     this.#deps = deps
     const slots = () => new Slots(deps.config.concurrentPins)
     this.#slots = { local: slots(), member: slots(), search: slots() }
