@@ -56,9 +56,11 @@ it('a rolling restart by the manual fails no upload through the peers that are u
   if (first === undefined) throw new Error('expected three peers')
   const client = clientOf(first)
   for (const [cid, factor] of uploads.acknowledged) {
-    const { allocations } = await client.allocation(cid, { consistent: true })
-    await uploads.assertReplicas(cid, factor, allocations)
+    const allocated = async () => (await client.allocation(cid, { consistent: true })).allocations
+    await uploads.assertReplicas(cid, factor, await allocated())
     await until(peers, async () => {
+      const allocations = await allocated()
+      await uploads.assertReplicas(cid, Math.max(factor, allocations.length), allocations)
       const { peerMap } = await client.status(cid)
       for (const id of allocations) expect(peerMap.get(id)?.status, `${cid} on ${id}`).toBe(TrackerStatus.pinned)
     })

@@ -4,6 +4,8 @@ import { clientOf, type Member, type ThreePeers } from './peers.ts'
 
 export type Factor = 1 | 2
 
+const namesOf = (members: readonly Member[]): string => members.map(({ name }) => name).join(' and ')
+
 /** Uploads small files through the given peers in turn, and checks the replicas of each when it is acknowledged. */
 export class SteadyUploads {
   /** The factor of each acknowledged upload, by CID. */
@@ -49,13 +51,17 @@ export class SteadyUploads {
     await Promise.all(this.#loops)
   }
 
-  /** Throws unless a pin has as many allocations as its factor, and each of them has the content. */
-  async assertReplicas(cid: string, factor: Factor, allocations: readonly string[]): Promise<void> {
+  /**
+   * Throws unless `count` of a pin's allocated peers have the content. A pin can have more allocations than its factor:
+   * when its peer stops for maintenance, another is added at once, and lacks the content until it can fetch it.
+   */
+  async assertReplicas(cid: string, count: number, allocations: readonly string[]): Promise<void> {
     const allocated = this.#peers.members.filter(({ id }) => allocations.includes(id))
-    if (allocated.length < factor) throw new Error(`${cid} is allocated to ${allocated.length} of ${factor} peers`)
-    const names = allocated.map(({ name }) => name).join(' and ')
-    for (const member of allocated)
-      if (!(await member.holds(cid))) throw new Error(`${cid} is allocated to ${names}, but ${member.name} lacks it`)
+    if (allocated.length < count) throw new Error(`${cid} is allocated to ${allocated.length} of ${count} peers`)
+    const lacking: Member[] = []
+    for (const member of allocated) if (!(await member.holds(cid))) lacking.push(member)
+    if (allocated.length - lacking.length < count)
+      throw new Error(`${cid} is allocated to ${namesOf(allocated)}, but is missing on ${namesOf(lacking)}`)
   }
 
   async #loop(factor: Factor): Promise<void> {

@@ -111,3 +111,24 @@ describe('a destination that fails before anyone has noticed', () => {
     await expect(add(factors(1))).rejects.toThrow(new RegExp(`${C} says no.*${B} says no.*${A} says no`))
   })
 })
+
+describe('a peer that stops for maintenance right after it has taken the only copy', () => {
+  it('stays allocated beside the peer that is added, until that one has the content', async () => {
+    await world.run(world.first.cluster.peerMaintenance(C, 3_600_000))
+    expect([await add(factors(1)), holders()]).toEqual([[C], [C]])
+    const [cid = ''] = world.first.state.pins.keys()
+    const allocations = () => world.first.state.pins.get(cid)?.allocations
+    for (const i of [0, 1]) world.peer(i).ipfs.stuck.add(cid)
+    stop()
+    await world.clock.advance(60_000)
+    expect([allocations(), holders()]).toEqual([[B, C], [C]])
+    world.revive(2)
+    await world.run(world.first.cluster.peerMaintenance(C, 0))
+    await world.clock.advance(60_000)
+    expect(allocations()).toContain(C)
+    for (const i of [0, 1]) world.peer(i).ipfs.release(cid)
+    await world.clock.advance(60_000)
+    const pinned = [...world.peers.values()].flatMap(({ id, ipfs }) => (ipfs.pinned.has(cid) ? id : []))
+    expect([allocations()?.length, allocations()]).toEqual([1, pinned])
+  })
+})
