@@ -121,7 +121,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'pinned-too-early': {
     bug: 'a request is reported as pinned after its first replica',
     violates: ['status'],
-    seed: 97,
+    seed: 17,
     edits: [
       {
         file: 'holdings/verdicts.ts',
