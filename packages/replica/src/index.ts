@@ -22,8 +22,6 @@ export {
   type Pulling,
   type Receipt,
   ReplicaChecker,
-  type ScrubStore,
-  scrubFile,
   type Transfer,
   type Vacancies,
   VerifiedBlocks,

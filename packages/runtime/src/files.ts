@@ -1,10 +1,11 @@
 import { type Stats, type StatsFs, statSync } from 'node:fs'
 import { type FileHandle, mkdir, open, realpath, rename, rm, stat, statfs } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { ClusterError, errorText, isClusterError } from '@cluster/interface'
-import { readFailed } from './read-json.ts'
+import { readFailed, readJson } from './read-json.ts'
+import type { JsonFiles } from './saved-state.ts'
 
 export { isMissing, readFailed, readJson } from './read-json.ts'
 
@@ -99,6 +100,11 @@ export async function writeDurably(path: string, content: string | Uint8Array, m
     throw err
   }
 }
+
+export const jsonFilesIn = (folder: string): JsonFiles => ({
+  read: (name, schema) => readJson(join(folder, name), schema),
+  write: (name, text) => onDisk(join(folder, name), () => writeDurably(join(folder, name), text)),
+})
 
 async function writeThrough(
   path: string,

@@ -13,7 +13,7 @@ const isInaccessible = (err: unknown): boolean =>
   err instanceof Error && 'syscall' in err && 'code' in err && err.code !== 'EIO'
 
 /** The part of a zod schema that `readJson` uses. */
-interface Schema<T> {
+export interface Schema<T> {
   safeParse(value: unknown): { success: true; data: T } | { success: false; error: { issues: { message: string }[] } }
 }
 

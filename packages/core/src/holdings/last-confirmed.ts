@@ -1,21 +1,16 @@
-import { type CidText, isAllocatedTo, type Logger, millisOf, type PeerId, type Pin } from '@cluster/interface'
+import { isAllocatedTo, type Logger, millisOf, type PeerId, type Pin } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
+import { type JsonFiles, SavedState } from '@cluster/runtime'
+import * as z from 'zod'
 import { Report } from './report.ts'
 
-interface StoredConfirmation {
-  readonly peer: PeerId
-  /** The member held the pins from before this time, in Unix milliseconds, except for those in `lacking`. */
-  readonly at: number
-  readonly lacking: readonly CidText[]
-}
-
-export interface ConfirmationStore {
-  read(): Promise<readonly StoredConfirmation[]>
-  write(confirmations: readonly StoredConfirmation[]): Promise<void>
-}
+/** Each member held the pins from before `at`, in Unix milliseconds, except for those in `lacking`. */
+const absentReplicas = z.object({
+  peers: z.array(z.object({ peer: z.string(), at: z.number(), lacking: z.array(z.string()) })),
+})
 
 export interface LastConfirmedDeps {
-  readonly confirmations: ConfirmationStore | undefined
+  readonly files: JsonFiles | undefined
   readonly logger: Logger
 }
 
@@ -32,18 +27,19 @@ interface Confirmation {
 /** The replicas that each member had when it last confirmed them to this peer. Those of absent members outlast a restart. */
 export class LastConfirmed {
   readonly #deps: LastConfirmedDeps
+  readonly #state: SavedState<z.output<typeof absentReplicas>>
   readonly #confirmations = new Map<PeerId, Confirmation>()
-  /** The peers in the store, or undefined once this peer has stopped. */
+  /** The peers in the file, or undefined once this peer has stopped. */
   #saved: string | undefined = ''
-  #saving = Promise.resolve()
 
   constructor(deps: LastConfirmedDeps) {
     this.#deps = deps
+    this.#state = new SavedState(deps.files, 'absent-replicas.json', absentReplicas)
   }
 
   async load(): Promise<void> {
     try {
-      for (const { peer, at, lacking } of (await this.#deps.confirmations?.read()) ?? []) {
+      for (const { peer, at, lacking } of (await this.#state.read({ peers: [] })).peers) {
         const report = Object.assign(new Report(peer, lacking.length), { error: '' })
         for (const cid of lacking) report.add(cid, 'unchecked')
         this.#confirmations.set(peer, { at, report })
@@ -56,7 +52,7 @@ export class LastConfirmed {
 
   stop(): Promise<void> {
     this.#saved = undefined
-    return this.#saving
+    return this.#state.settled()
   }
 
   /** Call this with the reports of each survey, which started at `at`. `offline` are the peers without a report that may return. */
@@ -91,7 +87,7 @@ export class LastConfirmed {
 
   /** Writes only when a member has gone or returned. */
   #save(absent: readonly (readonly [PeerId, Confirmation])[]): void {
-    const { confirmations, logger } = this.#deps
+    const { logger } = this.#deps
     const peers = `${absent.map(([peer]) => peer)}`
     if (this.#saved === undefined || this.#saved === peers) return
     this.#saved = peers
@@ -102,8 +98,8 @@ export class LastConfirmed {
       lacking: [...(report.deviating ?? [])],
     }))
     // A failing disk is reported by the stores that matter more.
-    this.#saving = this.#saving
-      .then(() => confirmations?.write(stored))
+    this.#state
+      .write({ peers: stored })
       .catch((err: unknown) => logger.debug('cannot save which replicas the absent peers had', { err }))
   }
 }

@@ -62,7 +62,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
       isRetired: (peer) => adminRecords.isRetired(peer),
     }),
   )
-  await releases.open(session.peers, adapters.peerReleases)
+  await releases.open(session.peers, adapters.files)
   const opened = { consensus: session, history, metricStore, adminRecords, traced, credentials, releases, isRestart }
   const wired = await wire(adapters, settings, opened)
   const { cluster, parts } = wired

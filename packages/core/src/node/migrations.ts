@@ -1,10 +1,13 @@
 import { existsSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { RaftFolder } from '@cluster/consensus-raft'
-import type { DataFolder } from '@cluster/interface'
+import { type DataFolder, isClusterError } from '@cluster/interface'
 import { defaultHistorySettings } from '@cluster/peer-kit'
 import { lastApplied } from '@cluster/pinset'
 import { saveBackup, withTrailer } from '@cluster/runtime/backup'
-import { mergeMovesFile } from '../membership/peers/admin-state-file.ts'
+import { jsonFilesIn, onDisk } from '@cluster/runtime/files'
+import { mergeAdminRecords } from '../membership/peers/admin-states.ts'
 import { migrateTrash } from './former-trash.ts'
 import type { ConsensusContext } from './peer-options.ts'
 import { storedLines } from './stored-lines.ts'
@@ -37,4 +40,17 @@ async function backUpEarlyFormats(folder: DataFolder, { self, clock, logger }: C
   const facts = { cluster: (await folder.clusterId()) ?? null, index: await lastApplied(folder.statePath), time }
   await saveBackup(withTrailer(storedLines(folder, self, logger), facts), file)
   logger.child('raft').info('upgrading data written by an earlier version', { backup: file })
+}
+
+/** Releases 1.1.0 to 1.3.0 keep the pause and the limit of moves in a file of their own, but read them from either. */
+async function mergeMovesFile(folder: string): Promise<void> {
+  const moves = join(folder, 'moves.json')
+  if (!existsSync(moves)) return
+  try {
+    await mergeAdminRecords(jsonFilesIn(folder), 'moves.json')
+  } catch (err) {
+    // The records of a corrupt file come back with the other peers' pings.
+    if (!isClusterError(err, 'DATA_DAMAGED')) throw err
+  }
+  await onDisk(moves, () => rm(moves))
 }

@@ -12,29 +12,23 @@ import type {
 import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { ClusterSettings, ConsensusPolicy } from '@cluster/peer-kit'
 import type { IpfsPort, IpfsRemoval } from '@cluster/peer-kit/ipfs'
-import type { RecordStore, Release, RemotePeers } from '@cluster/peer-kit/rpc'
+import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import type {
   AdoptionStore,
   HistoryStores,
   PendingCollection,
   PinLedger,
-  ScrubStore,
   SizeStore,
   StateDisk,
   TrackerConfig,
   VerifiedStore,
 } from '@cluster/replica'
-import type { Workers } from '@cluster/runtime'
-import type { TrustedTimeStore } from '../claims/expiry/steady-clock.ts'
-import type { ConfirmationStore } from '../holdings/last-confirmed.ts'
+import type { JsonFiles, Workers } from '@cluster/runtime'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from '../membership/monitor/informer/config.ts'
 import type { DiskInformerDeps } from '../membership/monitor/informer/disk.ts'
 import type { MetricCodec } from '../membership/monitor/monitor.ts'
 import type { PubSub } from '../membership/monitor/pubsub.ts'
-import type { AdminStateStore } from '../membership/peers/admin-states.ts'
-import type { NodeStores } from '../membership/peers/backup-guard.ts'
 import type { HostInfo } from '../membership/peers/deps.ts'
-import type { PeerNameStore } from '../membership/peers/peer-names.ts'
 import type { PeerConnections } from '../membership/peers/trusted-nodes.ts'
 
 type RaftAdapters = Pick<
@@ -61,23 +55,11 @@ export interface PeerAdapters extends RaftAdapters {
   connections?: PeerConnections
   /** The tracing backend. If it is omitted, nothing is traced. */
   tracing?: Tracing | undefined
-  /** Persists which peers are drained or in maintenance. If this store is omitted, a restart forgets those states. */
-  adminStates?: AdminStateStore
-  /** Persists the names of the peers. If this store is omitted, a restart forgets the names of those that are down. */
-  peerNames?: PeerNameStore
-  /** Persists what each member runs. If this store is omitted, a restart forgets that of the members that are down. */
-  peerReleases?: RecordStore<Release>
-  /** Persists which IPFS nodes serve strangers. If these stores are omitted, a restart forgets that. */
-  peerNodes?: NodeStores
-  /** Persists which replicas the members that are down had. If this store is omitted, a restart forgets that. */
-  confirmations?: ConfirmationStore
   /**
-   * Persists the last wall-clock time that the peer trusted. If this store is omitted, a restarted peer cannot notice
-   * that its clock was set ahead.
+   * Persists the small state: drains and maintenance, what the members that are down are called, run and held, the last
+   * trusted time, and the progress of the scrub. If this is omitted, a restart forgets all that.
    */
-  trustedTime?: TrustedTimeStore
-  /** Persists the progress of the scrub. If this store is omitted, each start begins a new scrub. */
-  scrub?: ScrubStore
+  files?: JsonFiles
   /** If this store is omitted, a restart forgets which blocks were verified recently. */
   verified?: VerifiedStore
   /** If this store is omitted, a restart forgets that the peer was about to collect garbage. */

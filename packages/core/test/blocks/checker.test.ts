@@ -3,11 +3,12 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ClusterError, type IpfsConnector, IpfsPinStatus, pinOf } from '@cluster/interface'
-import { pause, Workers } from '@cluster/runtime'
+import { type JsonFiles, pause, Workers } from '@cluster/runtime'
+import { jsonFilesIn } from '@cluster/runtime/files'
 import { MemoryLogger, SeededRandom, settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest'
 import type { CheckOptions } from '../../../replica/src/blocks/check/check.ts'
-import { type ScrubRecord, type ScrubStore, scrubFile } from '../../../replica/src/blocks/check/record.ts'
+import type { ScrubRecord } from '../../../replica/src/blocks/check/record.ts'
 import { ReplicaChecker } from '../../../replica/src/blocks/index.ts'
 import { VerifiedBlocks } from '../../../replica/src/blocks/verified.ts'
 import type { TrackerEvents } from '../../../replica/src/tracker/deps.ts'
@@ -76,14 +77,17 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
     }
     return found
   }
-  const memory: ScrubStore = {
-    read: async () => structuredClone(disk.saved),
-    write: async (record) => {
-      disk.saved = record
+  const memory: JsonFiles = {
+    read: async (_, schema) => {
+      const parsed = schema.safeParse(disk.saved)
+      return parsed.success ? parsed.data : undefined
+    },
+    write: async (_, text) => {
+      disk.saved = JSON.parse(text)
     },
   }
   const trackerEvents = new EventEmitter<TrackerEvents>()
-  const start = async (store = memory) => {
+  const start = async (files = memory) => {
     trackerEvents.removeAllListeners()
     const workers = new Workers({ clock, logger: new MemoryLogger() }).group()
     const checker = new ReplicaChecker({
@@ -91,7 +95,7 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
       self: world.first.id,
       state: world.first.state,
       settings,
-      store,
+      files,
       clock,
       logger: new MemoryLogger(),
       random: new SeededRandom(1),
@@ -189,7 +193,7 @@ describe('a scrub', () => {
       const folder = await mkdtemp(join(tmpdir(), 'scrub-'))
       onTestFinished(() => rm(folder, { recursive: true }))
       await writeFile(join(folder, 'scrub.json'), text)
-      const file = scrubFile(folder)
+      const file = jsonFilesIn(folder)
       const checker = await start({ ...file, write: () => Promise.reject(new Error('the disk is full')) })
       await clock.advance(MINUTE)
       expect(checker.scrubStatus?.completedAt).toBeDefined()

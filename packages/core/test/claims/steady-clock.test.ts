@@ -2,22 +2,17 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Clock } from '@cluster/interface'
-import { Workers } from '@cluster/runtime'
-import { MemoryLogger, VirtualClock } from '@cluster/testkit'
+import { type JsonFiles, Workers } from '@cluster/runtime'
+import { jsonFilesIn } from '@cluster/runtime/files'
+import { MemoryFiles, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
-import { SteadyClock, type TrustedTime, type TrustedTimeStore } from '../../src/claims/expiry/steady-clock.ts'
-import { trustedTimeFile } from '../../src/claims/expiry/trusted-time-file.ts'
+import { SteadyClock } from '../../src/claims/expiry/steady-clock.ts'
 
 const MINUTE = 60_000
 const DAY = 1_440 * MINUTE
 
 /** A machine whose wall clock can be set, and whose peer can be restarted. */
-function machine(given?: TrustedTimeStore) {
-  let saved: TrustedTime | undefined
-  const write = async (time: TrustedTime) => {
-    saved = time
-  }
-  const store = given ?? { read: async () => saved, write }
+function machine(files: JsonFiles = new MemoryFiles()) {
   const real = new VirtualClock()
   const wall = { aheadMs: 0 }
   const logger = new MemoryLogger()
@@ -28,11 +23,12 @@ function machine(given?: TrustedTimeStore) {
       monotonic: () => real.monotonic() - bootedAt,
       schedule: (ms, run) => real.schedule(ms, run),
     }
-    const steady = new SteadyClock(clock, logger, store)
+    const steady = new SteadyClock(clock, logger, files)
     await steady.load()
     const workers = new Workers({ clock, logger }).group()
     steady.saveWith(workers)
     await workers.start()
+    await real.advance(0)
     return { now: () => steady.now(), stop: () => workers.stop().then(() => steady.stop()) }
   }
   return { real, wall, start, log: () => logger.lines.map(({ text }) => text).join('\n') }
@@ -81,7 +77,7 @@ it('a further jump starts its own one-hour wait', async () => {
 it('persists the time in a file, tolerates a corrupt file, and trusts a short downtime', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'clock-'))
   onTestFinished(() => rm(folder, { recursive: true }))
-  const { real, wall, start, log } = machine(trustedTimeFile(folder))
+  const { real, wall, start, log } = machine(jsonFilesIn(folder))
   const timeAfterStart = async () => {
     const steady = await start()
     await steady.stop()

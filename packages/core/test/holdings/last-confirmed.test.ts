@@ -2,10 +2,10 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { nanosOf, pinOf } from '@cluster/interface'
+import { jsonFilesIn } from '@cluster/runtime/files'
 import { MemoryLogger } from '@cluster/testkit'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { cidOf } from '../../../replica/test/support/cids.ts'
-import { confirmationsFile } from '../../src/holdings/confirmations-file.ts'
 import { LastConfirmed } from '../../src/holdings/last-confirmed.ts'
 import { Report } from '../../src/holdings/report.ts'
 
@@ -20,7 +20,7 @@ beforeEach(async () => {
 afterEach(() => rm(folder, { recursive: true }))
 
 async function start(): Promise<LastConfirmed> {
-  const confirmed = new LastConfirmed({ confirmations: confirmationsFile(folder), logger: new MemoryLogger() })
+  const confirmed = new LastConfirmed({ files: jsonFilesIn(folder), logger: new MemoryLogger() })
   await confirmed.load()
   return confirmed
 }

@@ -80,7 +80,7 @@ class Group {
       checkIntervalMs: 1_000,
       ttlMs: new Map(NAMES.map((name) => [name, this.ttlMs])),
     })
-    const adminStates = new AdminStates({ ...common, records: new AdminRecords(clock), store: undefined })
+    const adminStates = new AdminStates({ ...common, records: new AdminRecords(clock), files: undefined })
     const ipfs = { id: async () => ({ id: undefined, addresses: [], error: '' }) }
     const workers = new Workers(common).group()
     const service = new MonitorService({

@@ -2,10 +2,10 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type PeerDrain, pinOf } from '@cluster/interface'
+import { jsonFilesIn } from '@cluster/runtime/files'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
 import { cidOf } from '../../../replica/test/support/cids.ts'
-import { adminStateFile } from '../../src/membership/peers/admin-state-file.ts'
 import { AdminRecords, AdminStates, NEVER_EXPIRES, WHOLE_CLUSTER } from '../../src/membership/peers/admin-states.ts'
 import { amongMembers } from '../support/policy.ts'
 import { PEERS, World } from '../support/world.ts'
@@ -129,7 +129,7 @@ describe('admin records', () => {
   const open = async (clock = new VirtualClock()) => {
     const adminStates = new AdminStates({
       records: new AdminRecords(clock),
-      store: adminStateFile(folder),
+      files: jsonFilesIn(folder),
       members: () => PEERS,
       policy: amongMembers(() => PEERS),
       clock,

@@ -1,9 +1,9 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { jsonFilesIn } from '@cluster/runtime/files'
 import { expect, it, onTestFinished } from 'vitest'
-import { PeerNames, type PeerNamesDeps } from '../../src/membership/peers/peer-names.ts'
-import { peerNamesFile, storedPeerNames } from '../../src/membership/peers/peer-names-file.ts'
+import { PeerNames, type PeerNamesDeps, storedPeerNames } from '../../src/membership/peers/peer-names.ts'
 import { amongMembers } from '../support/policy.ts'
 import { PEERS, World } from '../support/world.ts'
 
@@ -26,8 +26,8 @@ async function setUp() {
   })
   /** Starts and stops the names of the first peer, on the same file each time. */
   const run = async (deps: Partial<PeerNamesDeps> = {}) => {
-    const store = peerNamesFile(folder)
-    const names = new PeerNames({ ...world.first.deps, ownName: 'peer0', store, ...deps })
+    const files = jsonFilesIn(folder)
+    const names = new PeerNames({ ...world.first.deps, ownName: 'peer0', files, ...deps })
     await names.load()
     await names.start()
     await names.stop()
@@ -89,5 +89,5 @@ it('keeps the IPFS node of a dead peer across restarts', async () => {
   await run()
   await run({ monitor: NO_PINGS })
   const { id } = await world.peer(1).deps.ipfs.id()
-  expect((await peerNamesFile(folder).read())[1]?.ipfsId).toBe(id)
+  expect(JSON.parse(await readFile(join(folder, 'peer-names.json'), 'utf8')).peers[1]?.ipfsId).toBe(id)
 })

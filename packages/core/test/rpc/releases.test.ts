@@ -1,9 +1,7 @@
 import { ClusterError, type PeerId } from '@cluster/interface'
-import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
+import { MemoryFiles, MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { goMembers, lacking } from '../../../peer-kit/src/rpc/fallbacks.ts'
-import type { Records } from '../../../peer-kit/src/rpc/member-records.ts'
-import type { Release } from '../../../peer-kit/src/rpc/release.ts'
 import { createRemotePeers, type PeerClient } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
 import { Probe } from '../../src/holdings/probe.ts'
 import { remotePeersOf } from '../support/compose.ts'
@@ -21,8 +19,14 @@ const REPLIES: Record<string, Record<string, unknown>> = {
   '2.0.0-new': later('accounts', 'accounts-v2', 'site-takedowns', 'pull-blocks', 'accounts-v3', 'new-data'),
 }
 
+function diskWith(peers: Record<PeerId, string>): MemoryFiles {
+  const disk = new MemoryFiles()
+  disk.texts.set('peer-releases.json', JSON.stringify({ peers }))
+  return disk
+}
+
 /** A peer whose other members are `a`, `b` and `c`. Those in `running` are connected. */
-async function start(running: Record<PeerId, string>, disk: { records: Records<Release> } = { records: {} }) {
+async function start(running: Record<PeerId, string>, disk = new MemoryFiles()) {
   const calls: string[] = []
   const state = { isStarting: false, delay: Promise.resolve(), known: {} as Record<PeerId, string> }
   const call = async (peer: PeerId, name: string) => {
@@ -52,10 +56,7 @@ async function start(running: Record<PeerId, string>, disk: { records: Records<R
   })
   const members = ['self', 'a', 'b', 'c']
   const peerSet = { storagePeers: () => members, isTrusted: (peer: PeerId) => members.includes(peer) }
-  await releases.open(peerSet, {
-    read: async () => disk.records,
-    write: async (records) => void Object.assign(disk, { records }),
-  })
+  await releases.open(peerSet, disk)
   const connect = async (peer: PeerId, release: string) => {
     running[peer] = release
     onConnect(peer)
@@ -94,7 +95,7 @@ it('discards an answer that was on its way when the member connected again', asy
 })
 
 it('knows a member that is down after a restart, without a call, but asks one that is up', async () => {
-  const disk = { records: {} }
+  const disk = new MemoryFiles()
   const before = await start({}, disk)
   for (const peer of ['a', 'b']) await before.connect(peer, '1.3.0')
   const { remote, calls } = await start({ b: 'go' }, disk)
@@ -103,17 +104,17 @@ it('knows a member that is down after a restart, without a call, but asks one th
 })
 
 it('neither asks nor saves a stranger, until it is a member', async () => {
-  const disk = { records: {} }
+  const disk = new MemoryFiles()
   const { remote, releases, calls, connect, members } = await start({}, disk)
   await connect('d', '1.3.0')
   expect(calls).toEqual([])
   await remote.releaseOf('d')
   await settle()
-  expect(disk.records).toEqual({})
+  expect(disk.texts.get('peer-releases.json')).toBe('{"peers":{}}\n')
   members.push('d')
   releases.refresh()
   await settle()
-  expect(disk.records).toEqual({ d: '1.3.0' })
+  expect(disk.texts.get('peer-releases.json')).toBe('{"peers":{"d":"1.3.0"}}\n')
 })
 
 it('takes the oldest release that the others have recorded for a member that it has never met', async () => {
@@ -124,7 +125,7 @@ it('takes the oldest release that the others have recorded for a member that it 
 })
 
 it('uses the record of a connected member that does not respond', async () => {
-  const { remote, state, deps } = await start({ a: '2.0.0' }, { records: { a: '1.3.0' } })
+  const { remote, state, deps } = await start({ a: '2.0.0' }, diskWith({ a: '1.3.0' }))
   state.delay = new Promise(() => {})
   const release = remote.releaseOf('a')
   await deps.clock.advance(3_000)
@@ -141,6 +142,6 @@ it('falls back before a member has been asked, and afterwards sends it no call t
 })
 
 it('names the Go members, also if they are down, and leaves out unknown ones', async () => {
-  const { deps } = await start({ a: '1.2.0' }, { records: { b: 'go' } })
+  const { deps } = await start({ a: '1.2.0' }, diskWith({ b: 'go' }))
   expect(await goMembers(deps, {})).toEqual(['b'])
 })

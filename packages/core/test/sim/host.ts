@@ -9,13 +9,12 @@ import {
   type PeerId,
 } from '@cluster/interface'
 import { peerFromBytes } from '@cluster/interface/forms'
-import { SeededRandom } from '@cluster/testkit'
+import { MemoryFiles, SeededRandom } from '@cluster/testkit'
 import type { AdoptionStage } from '../../../replica/src/adoption/store.ts'
 import { MemorySizeStore } from '../../../replica/src/capacity/size-store.ts'
 import { memoryHistoryStores } from '../../../replica/src/history/stores.ts'
 import { MemoryLedger } from '../../../replica/src/tracker/memory-ledger.ts'
 import type { PubSub } from '../../src/membership/monitor/pubsub.ts'
-import type { AdminRecord } from '../../src/membership/peers/admin-states.ts'
 import { createPeer, type RaftPeer } from '../../src/node/create-peer.ts'
 import type { PeerAdapters, PeerSettings } from '../../src/node/peer-adapters.ts'
 import type { PeerOptions } from '../../src/node/peer-options.ts'
@@ -254,19 +253,18 @@ export class Host {
   }
 }
 
-function emptyStores(): Pick<PeerAdapters, 'ledger' | 'sizes' | 'history' | 'adminStates' | 'adoption'> {
-  let notes: readonly AdminRecord[] = []
+function emptyStores(): Pick<PeerAdapters, 'ledger' | 'sizes' | 'history' | 'files' | 'adoption'> {
+  const files = new MemoryFiles()
   let stage: AdoptionStage | undefined
   return {
     ledger: new MemoryLedger(),
     sizes: new MemorySizeStore(),
     history: memoryHistoryStores(),
     // No run turns `auto_gc` off after it was on, so there is never anything to destroy.
-    adminStates: {
-      read: async () => notes,
-      async write(next) {
-        notes = structuredClone(next)
-      },
+    files: {
+      read: (name, schema) => files.read(name, schema),
+      // A simulated restart keeps only the admin records.
+      write: async (name, text) => (name === 'upkeep.json' ? files.write(name, text) : undefined),
     },
     adoption: {
       stage: async () => stage,

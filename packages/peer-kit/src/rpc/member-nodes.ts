@@ -7,7 +7,7 @@ import type { RemotePeers } from './remote-peers.ts'
  * Whether an IPFS node serves strangers. A member records a public node that it has known as private as `opened`. These
  * names are stored and sent to other peers.
  */
-export const NODE_KINDS = ['opened', 'public', 'private'] as const
+const NODE_KINDS = ['opened', 'public', 'private'] as const
 export type NodeKind = (typeof NODE_KINDS)[number]
 
 /** A peer lists its kind among its features, which it tells anyone, even before it has joined a cluster. */
@@ -29,6 +29,7 @@ export async function queryNode(remote: Remote, peer: PeerId, options?: AbortOpt
 export function memberNodes({ remote, ...deps }: MemberRecordsDeps & { readonly remote: Remote }) {
   const nodes: MemberRecords<NodeKind> = new MemberRecords<NodeKind>(deps, {
     subject: 'kind of IPFS node',
+    file: 'peer-nodes.json',
     answers: NODE_KINDS,
     async ask(peer, options) {
       const kind = await queryNode(remote, peer, options)

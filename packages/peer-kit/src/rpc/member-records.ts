@@ -1,23 +1,22 @@
 import type { AbortOptions, Clock, Logger, PeerId, PeerNetwork, PeerSet } from '@cluster/interface'
-import { callAll, unlessAborted, within } from '@cluster/runtime'
+import { callAll, type JsonFiles, SavedState, unlessAborted, within } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
+import * as z from 'zod'
 
 const QUERY_TIMEOUT_MS = 3_000
 /** How long an answer holds if the network does not report new connections. */
 const UNWATCHED_TTL_MS = 60_000
 const RECORDS_MAX = 10_000
 
-export type Records<T> = Readonly<Record<PeerId, T>>
-
-export interface RecordStore<T> {
-  read(): Promise<Records<T>>
-  write(records: Records<T>): Promise<void>
-}
+/** A file with an answer for each peer. Other releases may know other answers, so any text is valid. */
+export const savedAnswers = (files: JsonFiles | undefined, name: string) =>
+  new SavedState(files, name, z.object({ peers: z.record(z.string(), z.string()) }))
 
 /** A question whose answer changes only when a peer restarts. */
 interface Question<T> {
   /** For the log. */
   readonly subject: string
+  readonly file: string
   /** If members disagree, the first of these is the safe one to assume. */
   readonly answers: readonly T[]
   ask(peer: PeerId, options: AbortOptions): Promise<T>
@@ -47,9 +46,8 @@ export class MemberRecords<T extends string> {
   readonly #stopping = new AbortController()
   readonly #unsubscribe: (() => void) | undefined
   #members: Members | undefined
-  #store: RecordStore<T> | undefined
-  #saved: Records<T> = {}
-  #saving = Promise.resolve()
+  #state: ReturnType<typeof savedAnswers> | undefined
+  #saved: Readonly<Record<PeerId, string>> = {}
 
   /** Create this before anything else listens for connections, so that no listener reads an outdated record. */
   constructor(deps: MemberRecordsDeps, question: Question<T>) {
@@ -58,24 +56,27 @@ export class MemberRecords<T extends string> {
     this.#unsubscribe = deps.connections?.onConnect((peer) => this.#onConnect(peer))
   }
 
-  async open(members: Members, store: RecordStore<T> | undefined): Promise<void> {
+  async open(members: Members, files: JsonFiles | undefined): Promise<void> {
+    const state = files && savedAnswers(files, this.#question.file)
     try {
-      this.#saved = (await store?.read()) ?? {}
+      this.#saved = (await state?.read(undefined))?.peers ?? {}
     } catch (err) {
       this.#deps.logger.warn(`cannot read the ${this.#question.subject} of each member, so they are asked again`, {
         err,
       })
     }
-    for (const [peer, answer] of Object.entries(this.#saved))
-      if (!this.#records.has(peer)) this.#records.set(peer, { answer })
+    for (const [peer, saved] of Object.entries(this.#saved)) {
+      const answer = this.#question.answers.find((known) => known === saved)
+      if (answer !== undefined && !this.#records.has(peer)) this.#records.set(peer, { answer })
+    }
     this.#members = members
-    this.#store = store
+    this.#state = state
   }
 
   async stop(): Promise<void> {
     this.#stopping.abort()
     this.#unsubscribe?.()
-    await this.#saving
+    await this.#state?.settled()
   }
 
   /** What a peer answered when this one last heard of it. Makes no call. */
@@ -180,21 +181,15 @@ export class MemberRecords<T extends string> {
 
   /** Only trusted peers are saved, since strangers come and go. With raft, they are the members. */
   #save(peer: PeerId): void {
-    const [members, store] = [this.#members, this.#store]
-    const isSaved = () => this.#saved[peer] === this.recorded(peer)
-    if (store === undefined || this.#stopping.signal.aborted || isSaved() || !members?.isTrusted(peer)) return
-    const write = async () => {
-      if (isSaved()) return
-      const trusted = [...this.#records.entries()].filter(([id]) => members.isTrusted(id))
-      const records = Object.fromEntries(trusted.map(([id, { answer }]) => [id, answer]))
-      await store.write(records)
-      this.#saved = records
-    }
-    // A failing disk is reported by the stores that matter more.
-    this.#saving = this.#saving
-      .then(write)
-      .catch((err: unknown) =>
-        this.#deps.logger.debug(`cannot save the ${this.#question.subject} of each member`, { err }),
-      )
+    const [members, state] = [this.#members, this.#state]
+    const isSaved = this.#saved[peer] === this.recorded(peer)
+    if (state === undefined || this.#stopping.signal.aborted || isSaved || !members?.isTrusted(peer)) return
+    const trusted = [...this.#records.entries()].filter(([id]) => members.isTrusted(id))
+    this.#saved = Object.fromEntries(trusted.map(([id, { answer }]) => [id, answer]))
+    state.write({ peers: this.#saved }).catch((err: unknown) => {
+      this.#saved = {}
+      // A failing disk is reported by the stores that matter more.
+      this.#deps.logger.debug(`cannot save the ${this.#question.subject} of each member`, { err })
+    })
   }
 }

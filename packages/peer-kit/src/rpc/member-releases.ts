@@ -1,5 +1,5 @@
 import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
-import { MemberRecords, type MemberRecordsDeps, type Records } from './member-records.ts'
+import { MemberRecords, type MemberRecordsDeps, savedAnswers } from './member-records.ts'
 import { RELEASES, type Release } from './release.ts'
 import type { RemotePeers } from './remote-peers.ts'
 
@@ -17,6 +17,7 @@ export class MemberReleases extends MemberRecords<Release> {
   constructor({ remote, ...deps }: MemberReleasesDeps) {
     super(deps, {
       subject: 'release',
+      file: RELEASES_FILE,
       answers: RELEASES,
       async ask(peer, options) {
         const release = await remote.releaseOf(peer, options)
@@ -27,14 +28,14 @@ export class MemberReleases extends MemberRecords<Release> {
     })
   }
 
-  override async open(...[members, store]: Parameters<MemberRecords<Release>['open']>): Promise<void> {
-    const createIfEmpty = async (records: Records<Release>) => Object.keys(records).length > 0 || store?.write({})
+  override async open(...[members, files]: Parameters<MemberRecords<Release>['open']>): Promise<void> {
+    const state = savedAnswers(files, RELEASES_FILE)
     // An unreadable file is reported below, and a failing disk by the stores that matter more.
-    await store
-      ?.read()
-      .then(createIfEmpty)
+    await state
+      .read(undefined)
+      .then(async (found) => found ?? state.write({ peers: {} }))
       .catch(() => undefined)
-    await super.open(members, store)
+    await super.open(members, files)
   }
 
   /** Whether a connected peer has answered as an old release. A mere record does not count: it may have been upgraded. */

@@ -1,7 +1,6 @@
 /** The bytes: how a peer sends, stores, protects, reads and checks blocks. */
 
 export { ReplicaChecker } from './check/checker.ts'
-export { type ScrubStore, scrubFile } from './check/record.ts'
 export { BlockReader, type Pulling } from './read/reader.ts'
 export type { Receipt, Vacancies } from './send/destination-set.ts'
 export { BlockSender } from './send/sender.ts'

@@ -1,6 +1,7 @@
 import type { Clock, Logger } from '@cluster/interface'
 import { CLOCK_STEP_MS } from '@cluster/peer-kit'
-import { silentLogger, type Workers } from '@cluster/runtime'
+import { type JsonFiles, SavedState, silentLogger, type Workers } from '@cluster/runtime'
+import * as z from 'zod'
 
 /**
  * After a restart, downtime looks the same as a forward jump of the system clock. If the clock is at most this far
@@ -10,50 +11,44 @@ const DOWNTIME_MS = 600_000
 /** How long a forward jump of the system clock is ignored, in case the clock gets corrected. */
 const DISTRUST_MS = 3_600_000
 const SAVE_INTERVAL_MS = 60_000
+const DATE_MAX = 8.64e15
 
-export interface TrustedTime {
+const trustedTime = z.object({
   /** Unix milliseconds. */
-  readonly now: number
+  now: z.number().nonnegative().max(DATE_MAX),
   /**
    * A forward jump of the system clock that is not trusted yet: its size, and how much longer the peer must run before
    * it trusts the jump.
    */
-  readonly doubt?: { readonly aheadMs: number; readonly leftMs: number } | undefined
-}
-
-export interface TrustedTimeStore {
-  /** Returns undefined if nothing was written yet. Throws DATA_DAMAGED. */
-  read(): Promise<TrustedTime | undefined>
-  /** Throws DISK_FAILED. */
-  write(time: TrustedTime): Promise<void>
-}
+  doubt: z.object({ aheadMs: z.number(), leftMs: z.number().nonnegative() }).optional(),
+})
 
 /**
  * A clock that follows the system time, but accepts a forward jump only after an hour. Without the delay, a faulty time
- * server could make pins expire on all peers at once. If a store is given, the delay also applies across restarts. In
+ * server could make pins expire on all peers at once. With `files`, the delay also applies across restarts. In
  * that case, call `load` before the first call to `now`, and `saveWith` to save the time periodically.
  */
 export class SteadyClock implements Pick<Clock, 'now'> {
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #distrustMs: number
-  readonly #store: TrustedTimeStore | undefined
+  readonly #state: SavedState<z.output<typeof trustedTime>> | undefined
   /** The last trusted offset of the system clock from the monotonic clock. */
   #offset: number
   /** The untrusted offset, and the monotonic time from which it will be trusted. */
   #doubt: { readonly offset: number; readonly until: number } | undefined
 
-  constructor(clock: Clock, logger: Logger, store?: TrustedTimeStore, distrustMs = DISTRUST_MS) {
+  constructor(clock: Clock, logger: Logger, files?: JsonFiles, distrustMs = DISTRUST_MS) {
     this.#distrustMs = distrustMs
     this.#clock = clock
     this.#logger = logger
-    this.#store = store
+    this.#state = files && new SavedState(files, 'clock.json', trustedTime)
     this.#offset = clock.now() - clock.monotonic()
   }
 
   /** Continues from the time that was trusted when this peer last ran. */
   async load(): Promise<void> {
-    const last = await this.#store?.read().catch((err: unknown): undefined => {
+    const last = await this.#state?.read(undefined).catch((err: unknown): undefined => {
       this.#logger.warn('cannot read the last trusted time: using the system clock', { err })
     })
     if (last === undefined) return
@@ -73,7 +68,7 @@ export class SteadyClock implements Pick<Clock, 'now'> {
   }
 
   saveWith(workers: Workers): void {
-    if (this.#store === undefined) return
+    if (this.#state === undefined) return
     workers.add({ name: 'saving the trusted time', intervalMs: SAVE_INTERVAL_MS, run: () => this.#save() })
   }
 
@@ -114,12 +109,12 @@ export class SteadyClock implements Pick<Clock, 'now'> {
   }
 
   async #save(): Promise<void> {
-    if (this.#store === undefined) return
+    if (this.#state === undefined) return
     const now = this.now()
     const doubt = this.#doubt && {
       aheadMs: this.#doubt.offset - this.#offset,
       leftMs: Math.max(0, this.#doubt.until - this.#clock.monotonic()),
     }
-    await this.#store.write({ now, doubt })
+    await this.#state.write({ now, doubt })
   }
 }

@@ -1,5 +1,6 @@
 import { type Clock, errorText, type Logger, type PeerAdminState, type PeerId } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
+import { type JsonFiles, SavedState } from '@cluster/runtime'
 import * as z from 'zod'
 
 /**
@@ -51,12 +52,15 @@ export const adminRecord = z.object({
 /** Desired state that lives outside the pinset, such as "this peer is draining". */
 export type AdminRecord = z.infer<typeof adminRecord>
 
-/** Persists the admin records across restarts. */
-export interface AdminStateStore {
-  /** Throws DATA_DAMAGED. */
-  read(): Promise<readonly AdminRecord[]>
-  /** Throws DISK_FAILED. */
-  write(records: readonly AdminRecord[]): Promise<void>
+const upkeep = z.strictObject({ format: z.literal(1), notes: z.array(adminRecord) })
+const NO_RECORDS: z.output<typeof upkeep> = { format: 1, notes: [] }
+const savedIn = (files: JsonFiles | undefined, name = 'upkeep.json') => new SavedState(files, name, upkeep)
+
+/** Adds the records of another file to those that a peer loads. Throws DATA_DAMAGED, DISK_FAILED. */
+export async function mergeAdminRecords(files: JsonFiles, name: string): Promise<void> {
+  const state = savedIn(files)
+  const [own, other] = [await state.read(NO_RECORDS), await savedIn(files, name).read(NO_RECORDS)]
+  await state.write({ format: 1, notes: [...own.notes, ...other.notes] })
 }
 
 /** The records in memory. `AdminStates` writes them, and the consensus provider, which exists before it, reads them. */
@@ -81,7 +85,7 @@ export class AdminRecords {
 
 export interface AdminStatesDeps {
   readonly records: AdminRecords
-  readonly store: AdminStateStore | undefined
+  readonly files: JsonFiles | undefined
   readonly members: () => readonly PeerId[]
   readonly policy: Pick<ConsensusPolicy, 'membershipOf'>
   /** Whether this peer serves anonymous clients, but has not caught up, so that the cluster may have accounts. */
@@ -99,18 +103,19 @@ export class AdminStates {
   readonly #deps: AdminStatesDeps
   readonly #records: AdminRecords['byKey']
   readonly #listeners: ((record: AdminRecord) => void)[] = []
-  #writing: Promise<void> = Promise.resolve()
+  readonly #state: ReturnType<typeof savedIn>
 
   constructor(deps: AdminStatesDeps) {
     this.#deps = deps
     this.#records = deps.records.byKey
+    this.#state = savedIn(deps.files)
   }
 
   /** Loads the records from disk. If the file is corrupt, they are recovered from other peers' pings. */
   async load(): Promise<void> {
-    const { store, logger } = this.#deps
+    const { logger } = this.#deps
     try {
-      for (const record of (await store?.read()) ?? []) this.#records.set(keyOf(record), record)
+      for (const record of (await this.#state.read(NO_RECORDS)).notes) this.#records.set(keyOf(record), record)
     } catch (err) {
       logger.warn('cannot read the drain and maintenance state; it will be recovered from other peers', { err })
     }
@@ -222,9 +227,8 @@ export class AdminStates {
   }
 
   /** Resolves when pending writes have finished. */
-  async stop(): Promise<void> {
-    // Ignore write errors here, because `set` and `merge` have already reported them.
-    await this.#writing.catch(() => undefined)
+  stop(): Promise<void> {
+    return this.#state.settled()
   }
 
   /** A peer that is merely offline keeps its state. */
@@ -266,9 +270,7 @@ export class AdminStates {
     const members = new Set(this.#deps.members())
     for (const [key, record] of this.#records)
       if (!members.has(record.peer) && this.#isStale(record)) this.#records.delete(key)
-    const write = async () => this.#deps.store?.write([...this.#records.values()])
-    this.#writing = this.#writing.then(write, write)
-    return this.#writing
+    return this.#state.write({ format: 1, notes: [...this.#records.values()] })
   }
 }
 

@@ -16,19 +16,15 @@ import {
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import { Cached, ownPin } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
-import type { MemberRecords, MemberRecordsDeps, RecordStore, RemotePeers } from '@cluster/peer-kit/rpc'
-import { memberNodes, type NodeKind, queryNode, wasPrivate } from '@cluster/peer-kit/rpc'
-import { within } from '@cluster/runtime'
+import type { MemberRecords, MemberRecordsDeps, RemotePeers } from '@cluster/peer-kit/rpc'
+import { memberNodes, type NodeKind, queryNode, savedAnswers, wasPrivate } from '@cluster/peer-kit/rpc'
+import { type JsonFiles, within } from '@cluster/runtime'
 import type { PeerNames } from './peer-names.ts'
 
 /** What this peer's own node has been so far. It is `new` until the peer has entered a cluster. */
-export const OWN_KINDS = ['public', 'private', 'new'] as const
+const OWN_KINDS = ['public', 'private', 'new'] as const
+const OWN_FILE = 'own-node.json'
 type OwnKind = (typeof OWN_KINDS)[number]
-
-export interface NodeStores {
-  readonly members: RecordStore<NodeKind>
-  readonly own: RecordStore<OwnKind>
-}
 
 export interface BackupGuardDeps extends MemberRecordsDeps {
   readonly consensus: Pick<ConsensusSession, 'pinset' | 'accountLog' | 'peers'>
@@ -38,7 +34,7 @@ export interface BackupGuardDeps extends MemberRecordsDeps {
   readonly peerNames: Pick<PeerNames, 'nameOf'>
   /** The pins in this peer's history. */
   readonly formerPins: (options: AbortOptions) => AsyncIterable<readonly Pin[]>
-  readonly stores: NodeStores | undefined
+  readonly files: JsonFiles | undefined
   /** Whether the pinset had been written before this start. */
   readonly isRestart: boolean
 }
@@ -74,15 +70,20 @@ export class BackupGuard {
   }
 
   async load(): Promise<void> {
-    const { self, consensus, stores, isRestart, logger } = this.#deps
-    await this.nodes.open(consensus.peers, stores?.members)
-    const stored = await stores?.own.read().catch((err: unknown) => {
-      logger.warn('cannot read whether the IPFS node has served strangers so far', { err })
-      return { [self]: 'new' } as const
-    })
-    this.#own = this.#guardsEntry ? (stored?.[self] ?? (isRestart ? undefined : 'new')) : 'public'
+    const { self, consensus, files, isRestart, logger } = this.#deps
+    await this.nodes.open(consensus.peers, files)
+    const stored = await savedAnswers(files, OWN_FILE)
+      .read(undefined)
+      .then(
+        (found) => OWN_KINDS.find((kind) => kind === found?.peers[self]),
+        (err: unknown) => {
+          logger.warn('cannot read whether the IPFS node has served strangers so far', { err })
+          return 'new' as const
+        },
+      )
+    this.#own = this.#guardsEntry ? (stored ?? (isRestart ? undefined : 'new')) : 'public'
     const own = this.#kind === 'private' ? 'private' : this.#own
-    if (this.#guardsEntry && own !== undefined && own !== stored?.[self]) await this.#record(own)
+    if (this.#guardsEntry && own !== undefined && own !== stored) await this.#record(own)
   }
 
   stop(): Promise<void> {
@@ -193,10 +194,10 @@ export class BackupGuard {
 
   /** A peer must start on a full disk. The stores that matter more report it. */
   async #record(own: OwnKind): Promise<void> {
-    const { self, stores, logger } = this.#deps
+    const { self, files, logger } = this.#deps
     this.#own = own
-    await stores?.own
-      .write({ [self]: own })
+    await savedAnswers(files, OWN_FILE)
+      .write({ peers: { [self]: own } })
       .catch((err: unknown) => logger.warn('cannot record whether the IPFS node serves strangers', { err }))
   }
 }

@@ -1,5 +1,8 @@
 import type { Clock, Logger, Monitor, NamedPeer, PeerId, PeerSet, Startable } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
+import { type JsonFiles, SavedState } from '@cluster/runtime'
+import { jsonFilesIn } from '@cluster/runtime/files'
+import * as z from 'zod'
 import type { AdminStates } from './admin-states.ts'
 import { decodePing } from './identity.ts'
 
@@ -9,25 +12,27 @@ const GONE_FOR_MS = 24 * 3_600_000
 const GONE_MAX = 1_000
 const NAME_MAX = 256
 
-export interface PeerNameRecord {
-  readonly id: PeerId
-  readonly peername?: string | undefined
-  readonly ipfsId?: PeerId | undefined
+const namedPeer = z.object({
+  id: z.string(),
+  peername: z.string().optional(),
+  ipfsId: z.string().optional(),
   /** When the peer was first missing from the members. */
-  readonly goneAt?: number | undefined
-}
+  goneAt: z.number().optional(),
+})
+type PeerNameRecord = z.output<typeof namedPeer>
+const savedIn = (files: JsonFiles | undefined) =>
+  new SavedState(files, 'peer-names.json', z.object({ peers: z.array(namedPeer) }))
 
-export interface PeerNameStore {
-  /** Throws DATA_DAMAGED. */
-  read(): Promise<readonly PeerNameRecord[]>
-  /** Throws DISK_FAILED. */
-  write(records: readonly PeerNameRecord[]): Promise<void>
+/** The peers that a stopped peer knew, from its data directory. Throws DATA_DAMAGED. */
+export async function storedPeerNames(folder: string, { hasMembership = true } = {}): Promise<readonly NamedPeer[]> {
+  const { peers } = await savedIn(jsonFilesIn(folder)).read({ peers: [] })
+  return peers.map(({ id, peername, goneAt }) => ({ id, peername, isRemoved: hasMembership && goneAt !== undefined }))
 }
 
 export interface PeerNamesDeps {
   readonly self: PeerId
   readonly ownName: string
-  readonly store: PeerNameStore | undefined
+  readonly files: JsonFiles | undefined
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted'>
   readonly policy: Pick<ConsensusPolicy, 'membershipOf' | 'distrusts'>
   readonly adminStates: Pick<AdminStates, 'isExcused'>
@@ -41,18 +46,18 @@ export class PeerNames implements Startable {
   readonly #deps: PeerNamesDeps
   /** The IPFS node in each ping. Every verdict on a pin needs it, and decoding takes longer than the verdict. */
   readonly #nodes = new WeakMap<object, PeerId | undefined>()
+  readonly #state: ReturnType<typeof savedIn>
   #records = new Map<PeerId, PeerNameRecord>()
-  #saved = ''
-  #saving = Promise.resolve()
   #unsubscribe: (() => void) | undefined
 
   constructor(deps: PeerNamesDeps) {
     this.#deps = deps
+    this.#state = savedIn(deps.files)
   }
 
   async load(): Promise<void> {
     try {
-      for (const record of (await this.#deps.store?.read()) ?? []) this.#records.set(record.id, record)
+      for (const peer of (await this.#state.read({ peers: [] })).peers) this.#records.set(peer.id, peer)
     } catch (err) {
       this.#deps.logger.warn('cannot read the names of the peers; they will be recovered from their pings', { err })
     }
@@ -72,7 +77,7 @@ export class PeerNames implements Startable {
 
   async stop(): Promise<void> {
     this.#unsubscribe?.()
-    await this.#saving
+    await this.#state.settled()
   }
 
   nameOf(peer: PeerId): string | undefined {
@@ -123,20 +128,10 @@ export class PeerNames implements Startable {
   }
 
   #save(): void {
-    const { store, logger } = this.#deps
-    this.#update()
-    // Changes that arrive during a write are saved together by the next one.
-    this.#saving = this.#saving.then(async () => {
-      const records = [...this.#records.values()].filter(({ id }) => this.#isRemembered(id))
-      const text = JSON.stringify(records)
-      if (text === this.#saved) return
-      try {
-        await store?.write(records)
-        this.#saved = text
-      } catch (err) {
-        // The next ping tries again. A failing disk is reported by the stores that matter more.
-        logger.debug('cannot save the names of the peers', { err })
-      }
-    })
+    const peers = this.#update().filter(({ id }) => this.#isRemembered(id))
+    // The next ping tries again. A failing disk is reported by the stores that matter more.
+    this.#state
+      .write({ peers })
+      .catch((err: unknown) => this.#deps.logger.debug('cannot save the names of the peers', { err }))
   }
 }

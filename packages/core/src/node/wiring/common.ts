@@ -32,7 +32,7 @@ export interface Opened {
 }
 
 export interface CommonInputs {
-  readonly ports: Shared & Pick<PeerPorts, 'ipfs' | 'logger' | 'workers' | 'trustedTime' | 'connections'>
+  readonly ports: Shared & Pick<PeerPorts, 'ipfs' | 'logger' | 'workers' | 'files' | 'connections'>
   readonly config: Pick<PeerSettings, 'cluster'>
   readonly opened: Opened
 }
@@ -79,7 +79,7 @@ export function wireCommon({ ports, config, opened }: CommonInputs): CommonParts
   // The settings are copied, since `configure` mutates this object.
   const settings = { ...config.cluster }
   const logger = ports.logger.child('cluster')
-  const steadyClock = new SteadyClock(clock, logger, ports.trustedTime)
+  const steadyClock = new SteadyClock(clock, logger, ports.files)
   const workers = ports.workers.group()
   steadyClock.saveWith(workers)
   const divergence = () => consensus.divergence()

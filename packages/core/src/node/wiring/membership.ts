@@ -15,15 +15,7 @@ import type { CommonParts } from './common.ts'
 export interface MembershipInputs {
   readonly ports: Pick<
     PeerPorts,
-    | 'logger'
-    | 'workers'
-    | 'adminStates'
-    | 'peerNames'
-    | 'peerNodes'
-    | 'freeBytes'
-    | 'pubsubOf'
-    | 'metricCodec'
-    | 'connections'
+    'logger' | 'workers' | 'files' | 'freeBytes' | 'pubsubOf' | 'metricCodec' | 'connections'
   >
   readonly config: Pick<
     PeerSettings,
@@ -56,7 +48,7 @@ export function wireMembership(inputs: MembershipInputs): MembershipParts {
   const { operations, guardedIpfs } = inputs.capacity
   const adminStates = new AdminStates({
     records: adminRecords,
-    store: ports.adminStates,
+    files: ports.files,
     isProvisional: () => mayLearnOfAccounts(consensus, credentials),
     members,
     policy,
@@ -68,7 +60,7 @@ export function wireMembership(inputs: MembershipInputs): MembershipParts {
   const peerNames = new PeerNames({
     self,
     ownName: settings.peername,
-    store: ports.peerNames,
+    files: ports.files,
     peerSet,
     policy,
     adminStates,
@@ -110,7 +102,7 @@ export function wireMembership(inputs: MembershipInputs): MembershipParts {
 
 function wireBackupGuard({ ports, common }: MembershipInputs, peerNames: PeerNames): BackupGuard {
   const { self, clock, remote, isConnected, logger, consensus, policy, rawIpfs: ipfs, isRestart } = common
-  const { connections, peerNodes: stores } = ports
+  const { connections, files } = ports
   return new BackupGuard({
     self,
     consensus,
@@ -121,7 +113,7 @@ function wireBackupGuard({ ports, common }: MembershipInputs, peerNames: PeerNam
     async *formerPins(options) {
       for await (const entries of common.history.entries(options)) yield entries.map((entry) => formerPin(entry))
     },
-    stores,
+    files,
     isRestart,
     isConnected,
     connections,

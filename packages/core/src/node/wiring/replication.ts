@@ -12,7 +12,7 @@ import type { MembershipParts } from './membership.ts'
 import type { StorageParts } from './storage.ts'
 
 export interface ReplicationInputs {
-  readonly ports: Pick<PeerPorts, 'confirmations'>
+  readonly ports: Pick<PeerPorts, 'files'>
   readonly config: Pick<PeerSettings, 'allocateBy'>
   readonly common: CommonParts
   readonly membership: MembershipParts
@@ -59,7 +59,7 @@ export function wireReplication(inputs: ReplicationInputs): ReplicationParts {
     peerNames,
     allocator,
     reports,
-    lastConfirmed: new LastConfirmed({ confirmations: inputs.ports.confirmations, logger }),
+    lastConfirmed: new LastConfirmed({ files: inputs.ports.files, logger }),
     own: ownHoldings,
     remote,
     isConnected,

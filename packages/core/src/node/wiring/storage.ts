@@ -5,7 +5,7 @@ import { type BlockInputs, type BlockParts, wireBlocks } from './blocks.ts'
 import { type TrackerInputs, type TrackerParts, wireTracker } from './tracker.ts'
 
 export interface StorageInputs extends BlockInputs, TrackerInputs {
-  readonly ports: BlockInputs['ports'] & TrackerInputs['ports'] & Pick<PeerPorts, 'scrub'>
+  readonly ports: BlockInputs['ports'] & TrackerInputs['ports'] & Pick<PeerPorts, 'files'>
 }
 
 export interface StorageParts extends BlockParts, TrackerParts {
@@ -25,7 +25,7 @@ export function wireStorage(inputs: StorageInputs): StorageParts {
   const { ungatedTracker, gatedTracker } = tracking
   const checker = new ReplicaChecker({
     self,
-    store: inputs.ports.scrub,
+    files: inputs.ports.files,
     state: gatedPinset,
     ipfs: rawIpfs,
     tracker: gatedTracker,

@@ -14,11 +14,10 @@ import {
 import type { ClusterSettings } from '@cluster/peer-kit'
 import { isIpfsUnreachable, pinnedHere } from '@cluster/peer-kit'
 import { type IpfsPort, isPinned } from '@cluster/peer-kit/ipfs'
-import type { Workers } from '@cluster/runtime'
+import type { JsonFiles, Workers } from '@cluster/runtime'
 import type { Capacity } from '../../capacity/capacity.ts'
 import type { ControlledTracker } from '../../tracker/controlled-tracker.ts'
 import type { CheckOptions, CheckResult } from './check.ts'
-import type { ScrubStore } from './record.ts'
 
 export interface ScrubberDeps {
   readonly self: PeerId
@@ -29,7 +28,7 @@ export interface ScrubberDeps {
   readonly state: StateReader
   readonly capacity: { readonly own: Pick<Capacity['own'], 'space'> }
   /** Without it, a restart begins a new scrub. */
-  readonly store: ScrubStore | undefined
+  readonly files: JsonFiles | undefined
   readonly random: Random
   readonly clock: Clock
   readonly logger: Logger

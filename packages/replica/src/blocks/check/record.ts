@@ -1,6 +1,4 @@
-import { join } from 'node:path'
 import { parseCid } from '@cluster/interface/forms'
-import { onDisk, readJson, writeDurably } from '@cluster/runtime/files'
 import * as z from 'zod'
 
 const DATE_MAX = 8.64e15
@@ -42,7 +40,7 @@ const scrub = z.object({
   retriedAt: time.optional(),
 })
 
-const record = z.object({
+export const scrubRecord = z.object({
   /** The scrub in progress. */
   scrub: scrub.optional(),
   /** The last complete scrub. */
@@ -60,19 +58,4 @@ const record = z.object({
 
 export type Scrub = z.output<typeof scrub>
 /** What a peer remembers about scrubbing across restarts. Times are Unix milliseconds. */
-export type ScrubRecord = z.output<typeof record>
-
-export interface ScrubStore {
-  /** Returns undefined if nothing was written yet. Throws DATA_DAMAGED. */
-  read(): Promise<ScrubRecord | undefined>
-  write(record: ScrubRecord): Promise<void>
-}
-
-/** Stores the record in `scrub.json`, in the data directory of the pinset. */
-export function scrubFile(folder: string): ScrubStore {
-  const file = join(folder, 'scrub.json')
-  return {
-    read: () => readJson(file, record),
-    write: (value) => onDisk(file, () => writeDurably(file, `${JSON.stringify(value)}\n`)),
-  }
-}
+export type ScrubRecord = z.output<typeof scrubRecord>
