@@ -212,9 +212,10 @@ export const withOwnCid = <T extends string | null>(
 export const isIncompleteVersion = ({ metadata }: Pick<Pin, 'metadata'>): boolean =>
   metadata[PinKey.incomplete] === 'true'
 
-/** Whether the pin stores a site, a takedown or a denylist. A pin that only accounts request never does. */
+/** Whether the pin stores a site, a takedown or a denylist. A request never does, nor a pin that only accounts request. */
 export const isRecord = (pin: Pick<Pin, 'cid' | 'metadata'>): boolean =>
   pin.metadata[PinKey.record] === pin.cid &&
+  !('request' in pin && pin.request !== undefined) &&
   (!wordsOf(pin, PinKey.requestedBy)?.length || wordsOf(pin, PinKey.ownOptions) !== undefined)
 
 /** A backup is no kind of pin: pinning a CID again drops every mark, so gateways recognize backups by their content. */

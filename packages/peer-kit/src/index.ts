@@ -16,6 +16,31 @@ export { AlertLog } from './alert-log.ts'
 export { Cached, costlyTtl } from './cached.ts'
 export { type CannotStore, cannotStore, cannotStoreReason } from './cannot-store.ts'
 export { catchUpBriefly } from './catch-up.ts'
+export {
+  accountRows,
+  type Claim,
+  changedOptions,
+  claimOf,
+  isRequestClaim,
+  pinOfRequest,
+  type RequestClaim,
+  recordOfClaim,
+} from './claims/claim.ts'
+export { assertIsContent, orWithOneReplica } from './claims/rules.ts'
+export { keptByMerge, REMOVED_HERE, type Step, stepOf } from './claims/step.ts'
+export type {
+  AccountRecords,
+  AccountRestore,
+  Administrator,
+  Caller,
+  ClaimHandlers,
+  ClaimStore,
+  PreparedWrite,
+  Preparing,
+  RequestStore,
+  StepOptions,
+  Update,
+} from './claims/store.ts'
 export { DAG_READ_TIMEOUT_MS, linksOf, mayBeTopOnly, nodesAmong, partsOf } from './cluster-dag.ts'
 export { isBulkOperation, SINGLE_COMMANDS } from './commands.ts'
 export {
@@ -79,7 +104,7 @@ export {
 } from './own-pins.ts'
 export { pinnedHere } from './pinned-here.ts'
 export { POLL_MAX_MS, POLL_WAIT_MS, PolledTasks, type PollOptions } from './polled-tasks.ts'
-export { keptPublication } from './published.ts'
+export { keptPublication, sharingOf } from './published.ts'
 export { RAW, rootOwnersOf } from './root-owners.ts'
 export { decodeDagPb, isDagPb, isRaw, isSizedByRoot, sizeFromRoot } from './root-size.ts'
 export {

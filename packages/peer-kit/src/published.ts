@@ -1,4 +1,4 @@
-import { nanosOf, type Pin, PinKey, pinMarks, publishedMark, publishedUntil } from '@cluster/interface'
+import { nanosOf, type Pin, type PinEdit, PinKey, pinMarks, publishedMark, publishedUntil } from '@cluster/interface'
 
 /**
  * The metadata that a pin inherits from the one that it overwrites. Pinning or adding content again replaces all of its
@@ -15,4 +15,11 @@ export function keptPublication(
   return (existing.expireAt ?? Infinity) > nanosOf(nowMs)
     ? { [PinKey.published]: publishedMark(existing.cid, until) }
     : undefined
+}
+
+/** What an edit is, if it only starts or stops a share. */
+export function sharingOf({ metadata = {}, ...others }: PinEdit): 'share' | 'unshare' | undefined {
+  const { [PinKey.published]: mark, [PinKey.publishHidden]: _, ...rest } = metadata
+  if (mark === undefined || Object.values({ ...others, ...rest }).some((value) => value !== undefined)) return undefined
+  return mark === null ? 'unshare' : 'share'
 }

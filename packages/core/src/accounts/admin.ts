@@ -1,3 +1,4 @@
+import type { Tables } from '@cluster/accounts'
 import {
   ACCOUNT_NAME,
   type Command,
@@ -31,7 +32,6 @@ import { formatOperation, logAccountChange, newOperation } from '@cluster/peer-k
 import type { AccountDeps } from './deps.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import { publicPage } from './shapes.ts'
-import { assertMayEnable } from './steps.ts'
 import type { TokenUses } from './token-uses.ts'
 import { authenticate, Tokens } from './tokens.ts'
 import type { AccountsUpgrade } from './upgrade.ts'
@@ -232,4 +232,12 @@ export class Accounts implements AccountsApi {
     await this.#deps.policy.catchUp(options)
     this.#deps.store.account(name)
   }
+}
+
+/** Anonymous access ends with the first account, so its creator must have another way in. */
+export function assertMayEnable(tables: Tables, { by }: ChangeOptions): void {
+  if (tables.isEnabled || by?.user !== undefined) return
+  throw new ClusterError('ACCESS_DENIED', {
+    why: 'the first account ends anonymous access to all APIs, so it must be created by an authenticated user: add one to api.restapi.basic_auth_credentials, run `config reload`, and log in',
+  })
 }

@@ -1,5 +1,6 @@
 import type { AbortOptions, ConsensusSession, Random, SiteApi } from '@cluster/interface'
 import type { PeerHealthFacts } from '@cluster/interface/health'
+import type { Caller, ClaimHandlers } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import type { Workers } from '@cluster/runtime'
@@ -20,6 +21,7 @@ export type AccountServiceDeps = PinsDeps &
     readonly version: string
     readonly adminStates: Pick<AdminStates, 'has'>
     readonly pins: PinService
+    readonly claims: (caller: Caller) => ClaimHandlers
     readonly placement: Pick<Placement, 'bestCandidates' | 'isUp' | 'versions'>
     readonly status: Pick<StatusService, 'status'>
     readonly replicas: Pick<ReplicaObserver, 'ask' | 'verdicts'>

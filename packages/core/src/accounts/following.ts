@@ -14,11 +14,10 @@ import {
   type ResolvedName,
   type WantedPin,
 } from '@cluster/interface'
-import { pathSearch } from '@cluster/peer-kit'
+import { pathSearch, pinOfRequest } from '@cluster/peer-kit'
 import { within } from '@cluster/runtime'
 import type { AccountDeps } from './deps.ts'
 import { type Put, recordOfPin } from './plan.ts'
-import { pinOfRequest } from './shapes.ts'
 
 const FOLLOWED_MAX = 100
 /** A restore can exceed FOLLOWED_MAX, and bring back marks on older versions. */

@@ -1,26 +1,23 @@
-/** What a merge does with accounts, tokens and requests (docs/reference/backups.md#merging). */
+/** What a merge does with accounts and tokens, and so with their requests (docs/reference/backups.md#merging). */
 
-import { type AccountRecord, type BackupLine, type RequestRecord, scanHistory } from '@cluster/accounts'
+import { type AccountRecord, type BackupLine, scanHistory } from '@cluster/accounts'
 import { type AbortOptions, pinOf } from '@cluster/interface'
+import { isRequestClaim, keptByMerge, REMOVED_HERE, type RequestClaim, type Step, stepOf } from '@cluster/peer-kit'
 import type { TemporaryStore } from '@cluster/replica'
-import { expiryConflict, REMOVED_HERE, type Step } from '../claims/index.ts'
 import type { AccountDeps } from './deps.ts'
-import { ownerOf, requestStep } from './steps.ts'
 
-const accountKey = (name: string, generation: number | undefined): string => `account ${name} ${generation}`
-/** A request that the other side has made anew, or has extended, has another key. */
-const requestKey = ({ account, id, createdAt, expiresAt }: RequestRecord): string =>
-  `request ${account} ${id} ${createdAt} ${expiresAt}`
+export type RecordLine = Exclude<BackupLine, { request: unknown }>
 
-const kept = ({ error, ...step }: Step, why: string): Step =>
-  step.change === 'keep' ? step : { ...step, change: 'keep', what: `${step.what}, ${why}` }
+export const ownerOf = (line: RecordLine): string => ('account' in line ? line.account.name : line.token.account)
+
+const accountKey = (name: string, generation: number): string => `account ${name} ${generation}`
 
 const nameTaken = (name: string): string =>
   `both sides have created an account named ${JSON.stringify(name)}, and this cluster's is kept. To keep a CID of the other one, run \`ipfs-cluster-ctl --account NAME pin add CID\` for its owner`
 
 export class AccountMerger {
   readonly #store: AccountDeps['store']
-  /** A set on disk, with the records in the cluster's history, and the creation times of the planned requests. */
+  /** A set on disk, with the accounts in the cluster's history, and the creation times of the planned requests. */
   readonly #keys: TemporaryStore['level']
 
   private constructor({ store }: AccountDeps, { level }: TemporaryStore) {
@@ -32,39 +29,44 @@ export class AccountMerger {
     const merger = new AccountMerger(deps, keys)
     for await (const chunk of scanHistory(deps.store.rows, {}, signal ? { signal } : {}))
       await merger.#add(
-        chunk.map(({ owner, former }) =>
-          former.request === undefined ? accountKey(owner, former.generation) : requestKey(former.request),
-        ),
+        chunk.flatMap(({ owner, former }) => (former.account ? accountKey(owner, former.generation) : [])),
       )
     return merger
   }
 
   /** Turns the step that would restore a line into that of a merge. `generation` is that of its account in the backup. */
-  async stepOf(line: BackupLine, generation: number | undefined, step: Step | undefined): Promise<Step | undefined> {
+  async ofRecord(line: RecordLine, generation: number | undefined, step: Step | undefined): Promise<readonly Step[]> {
     const suspension = 'account' in line ? this.#suspension(line.account) : undefined
-    if (suspension !== undefined || step === undefined) return suspension
-    if (await this.#isRemoved(ownerOf(line), generation)) return kept(step, REMOVED_HERE)
-    if (generation !== undefined && (this.#store.find(ownerOf(line))?.createdAt ?? generation) !== generation)
-      return { ...step, error: nameTaken(ownerOf(line)) }
-    if (step.error !== undefined || step.change === 'keep') return step
+    if (suspension !== undefined) return [suspension]
+    if (step === undefined) return []
+    const refused = await this.#refused(ownerOf(line), generation, step)
+    if (refused !== undefined) return [refused]
     // A restore changes a token only to revoke it.
-    if ('token' in line) return step.change === 'add' ? step : { ...step, what: 'token, revoked' }
-    if ('account' in line) return step.change === 'add' ? { ...step, ifMissing: true } : kept(step, 'differs')
-    const stored = this.#store.tables.request(line.request.account, line.request.id)
-    if (await this.#has(requestKey(line.request))) return kept(step, stored ? 'differs' : REMOVED_HERE)
-    if (stored !== undefined) {
-      const error = expiryConflict(stored.expiresAt, line.request.expiresAt)
-      return { ...kept(step, 'differs'), error }
-    }
-    const request = { ...line.request, createdAt: await this.#reserveTime(line.request) }
-    return { ...requestStep('add', request, { ...line, request }), ifMissing: true }
+    if ('token' in line) return [step.change === 'add' ? step : { ...step, what: 'token, revoked' }]
+    return [step.change === 'add' ? { ...step, ifMissing: true } : keptByMerge(step, 'differs')]
+  }
+
+  /** Amends the step that merges a request. */
+  async ofRequest(step: Step): Promise<Step> {
+    const { pin } = step
+    if (!isRequestClaim(pin)) return step
+    const { account, generation } = pin.request
+    const refused = await this.#refused(account, generation, stepOf(step.change, pin))
+    if (refused !== undefined || step.change !== 'add') return refused ?? step
+    return { ...step, pin: { ...pin, request: { ...pin.request, createdAt: await this.#reserveTime(pin) } } }
+  }
+
+  /** Nothing is added to an account that was removed here, or whose name each side has given to another. */
+  async #refused(owner: string, generation: number | undefined, step: Step): Promise<Step | undefined> {
+    if (await this.#isRemoved(owner, generation)) return keptByMerge(step, REMOVED_HERE)
+    return this.#store.isOther(owner, generation) ? { ...step, error: nameTaken(owner) } : undefined
   }
 
   #suspension({ name, createdAt, suspendedAt: at }: AccountRecord): Step | undefined {
     const stored = this.#store.tables.account(name)
     if (at === undefined || stored?.createdAt !== createdAt || stored.suspendedAt !== undefined) return undefined
-    const account = { phase: 'accounts', key: name, command: { type: 'suspend', name, at } } as const
-    return { change: 'change', pin: pinOf('', { name }), what: 'account, suspended', account }
+    const record = { phase: 'accounts', command: { type: 'suspend', name, at } } as const
+    return { change: 'change', pin: pinOf('', { name }), what: 'account, suspended', record }
   }
 
   async #isRemoved(name: string, generation: number | undefined): Promise<boolean> {
@@ -77,7 +79,7 @@ export class AccountMerger {
    * Dates a version before those that its name already has, so that the name stands for the same one. The time must be
    * unused, because the state machine would otherwise make the request the account's newest.
    */
-  async #reserveTime({ account, name, keep, createdAt }: RequestRecord): Promise<number> {
+  async #reserveTime({ name, request: { account, keep, createdAt } }: RequestClaim): Promise<number> {
     const { tables } = this.#store
     const oldest = keep === undefined ? undefined : tables.named(account, name).versions.at(-1)
     let time = Math.min(createdAt, oldest ?? createdAt)

@@ -18,8 +18,8 @@ import {
   withoutNamedPins,
 } from '@cluster/interface'
 import { multiaddrFromBytes, multiaddrToBytes } from '@cluster/interface/forms'
-import { isPast } from '@cluster/peer-kit'
-import { assertIsContent, planAllocation } from '../claims/index.ts'
+import { assertIsContent, isPast, recordOfClaim } from '@cluster/peer-kit'
+import { planAllocation } from '../claims/index.ts'
 import type { AccountDeps } from './deps.ts'
 
 /** Every peer stores and indexes a request, whatever the size of its content. */
@@ -103,14 +103,8 @@ function defaultFactors({ settings, peerSet }: AccountDeps, { replication }: Quo
   return { min: Math.min(replication, Math.max(1, peerSet.storagePeers().length - 1)), max: replication }
 }
 
-export function recordOfPin({ clock }: AccountDeps, account: string, id: string, pin: Pin): RequestRecord {
-  const { cid, name, metadata, origins, mode, replicationFactorMin, replicationFactorMax, expireAt } = pin
-  const times = {
-    createdAt: Math.round(clock.now()),
-    expiresAt: expireAt === undefined ? undefined : millisOf(expireAt),
-  }
-  return { id, account, cid, name, metadata, origins, mode, replicationFactorMin, replicationFactorMax, ...times }
-}
+export const recordOfPin = ({ clock }: AccountDeps, account: string, id: string, pin: Pin): RequestRecord =>
+  recordOfClaim({ ...pin, request: { account, id, createdAt: Math.round(clock.now()) } })
 
 export interface PlaceOptions extends AbortOptions {
   readonly isDryRun?: boolean | undefined

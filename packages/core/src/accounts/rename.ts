@@ -6,10 +6,14 @@ import {
   ifUnchanged,
   type RequestRecord,
   type StoredRequest,
+  scanHistory,
   type Tables,
   TIME_MAX,
+  versionsOf,
 } from '@cluster/accounts'
 import type { AbortOptions } from '@cluster/interface'
+import { ClusterError } from '@cluster/interface'
+import { parseOperation, type RequestClaim } from '@cluster/peer-kit'
 import type { AccountDeps } from './deps.ts'
 import type { Put } from './plan.ts'
 
@@ -40,7 +44,7 @@ export const finishRename = (old: RequestRecord, put: Put, operation: string): r
 ]
 
 /** The address of a site that serves one of the names. */
-export async function siteServing(
+async function siteServing(
   { sites }: AccountDeps,
   account: string,
   names: readonly string[],
@@ -67,4 +71,35 @@ export async function renamedVersion(
   const now = renamedTo(deps.store.tables, former)
   if (now === undefined) return undefined
   return (await siteServing(deps, now.account, [now.name], options)) === undefined ? now : undefined
+}
+
+const refusal = (from: string, why: string): ClusterError =>
+  new ClusterError('BAD_REQUEST', { why: `cannot rename the versions of ${JSON.stringify(from)}: ${why}` })
+
+export async function assertMayRename(
+  deps: AccountDeps,
+  versions: readonly RequestClaim[],
+  to: string,
+  options: AbortOptions,
+) {
+  if (versions[0] === undefined) return
+  const [from, { account }] = [versions[0].name, versions[0].request]
+  const { tables } = deps.store
+  if (to === '') throw refusal(from, 'a version needs a name')
+  const site = await siteServing(deps, account, [from, to], options)
+  if (site !== undefined)
+    throw refusal(
+      from,
+      `that would change what the site ${site} serves. Run "sites rm ${site}", rename, and then serve the new name with "sites add"`,
+    )
+  // An interrupted rename leaves copies and moved versions under the new name, and can be repeated.
+  const isCopy = (taken: RequestRecord) =>
+    versions.some(({ cid, request }) => cid === taken.cid && request.keep === taken.keep)
+  const others = new Set(versionsOf(tables, account, to).flatMap((taken) => (isCopy(taken) ? [] : taken.cid)))
+  for await (const chunk of others.size > 0 ? scanHistory(deps.store.rows, { account }, options) : [])
+    for (const { change, request, operation } of chunk.map(({ former }) => former))
+      if (change === 'unpin' && request?.name === from && parseOperation(operation)?.command === 'edit')
+        others.delete(request.cid)
+  if (others.size > 0)
+    throw refusal(from, `${JSON.stringify(to)} has versions too, which --keep would then remove. Choose another name`)
 }

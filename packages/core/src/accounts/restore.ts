@@ -1,129 +1,122 @@
-/** The accounts' part of an administrator's `restore` and `undo`. */
+/** Accounts and tokens in an administrator's `restore` and `undo`. */
 
 import {
   type BackupLine,
-  type Former,
   isHolding,
   ownerNames,
   type RequestRecord,
+  restoreCommandOf,
   scanHistory,
   scanRequests,
+  type Tables,
 } from '@cluster/accounts'
-import { type AbortOptions, ClusterError, type RestoreOptions, type Rows } from '@cluster/interface'
-import type { AccountRestore, AccountUndo, Plan, Step } from '../claims/index.ts'
+import { type AbortOptions, ClusterError, pinOf, QUOTA_NAMES, type RestoreOptions } from '@cluster/interface'
+import { type AccountRecords, type AccountRestore, claimOf, type Step } from '@cluster/peer-kit'
+import { assertMayEnable } from './admin.ts'
 import type { AccountDeps } from './deps.ts'
-import { AccountMerger } from './merge.ts'
-import { ageKey, renamedTo } from './rename.ts'
-import { ownerOf, type Purpose, requestStep, restoreSteps, stepsOfLine } from './steps.ts'
-import { withinQuota } from './undo-versions.ts'
+import { AccountMerger, ownerOf, type RecordLine } from './merge.ts'
+import { renamedTo } from './rename.ts'
+import { formerAccountText } from './store.ts'
 
 const keyOf = ({ account, id }: RequestRecord): Uint8Array => Buffer.from(`${account} ${id}`)
 
-const isNewToken = ({ store }: AccountDeps, line: BackupLine): boolean =>
-  'token' in line && line.token.revokedAt === undefined && store.tables.token(line.token.id) === undefined
+const isStored = (tables: Tables, line: RecordLine): boolean =>
+  ('token' in line ? tables.token(line.token.id) : tables.account(line.account.name)) !== undefined
+
+const isNewToken = (tables: Tables, line: BackupLine): boolean =>
+  'token' in line && line.token.revokedAt === undefined && !isStored(tables, line)
+
+export const accountRecords = (deps: AccountDeps): AccountRecords => ({
+  beginRestore: (options) => beginRestore(deps, options),
+  async *undo(operation, options) {
+    for await (const chunk of scanHistory(deps.store.rows, { operation }, options))
+      for (const { account, generation } of chunk.map(({ former }) => former))
+        if (account !== undefined) yield stepsOfLine(deps, { account }, generation)
+  },
+  async restore({ record, ifMissing }, options) {
+    const { tables } = deps.store
+    deps.store.writableLog()
+    if (record === undefined || 'command' in record) return record && { commands: [record.command] }
+    const { line } = record
+    if (ifMissing && isStored(tables, line)) return void options.report({ change: 'keep' })
+    if ('token' in line) return { commands: [restoreCommandOf(line)] }
+    assertMayEnable(tables, options)
+    return { commands: [{ type: 'account', account: line.account, isRestore: true, operation: options.operation }] }
+  },
+})
 
 /** Accounts and tokens that the backup lacks are always kept, and a revoked token stays revoked. */
-export const accountRestore = (deps: AccountDeps): AccountRestore => ({
-  steps: restoreSteps(deps, { isAdmin: true }),
-  async begin(plan: Pick<Plan, 'add'>, options: RestoreOptions & AbortOptions) {
-    const seen = await deps.history.stores.temporary()
-    const generations = new Map<string, number>()
-    let merger: AccountMerger | undefined
-    return {
-      [Symbol.asyncDispose]: async () => seen[Symbol.asyncDispose](),
-      async add(lines: readonly BackupLine[]) {
-        deps.store.writableLog()
-        if (options.refusesNewTokens && lines.some((line) => isNewToken(deps, line)))
-          throw new ClusterError('ACCESS_DENIED', {
-            why: 'the backup would add an access token, which needs a password instead of a token',
-          })
-        for (const line of lines) if ('account' in line) generations.set(line.account.name, line.account.createdAt)
-        if (options.merges) merger ??= await AccountMerger.create(deps, seen, options)
-        else {
-          const keys = lines.flatMap((line) =>
-            'request' in line
-              ? [keyOf(renamedTo(deps.store.tables, line.request) ?? line.request), keyOf(line.request)]
-              : [],
-          )
-          await seen.level.batch(keys.map((key) => ({ type: 'put', key, value: new Uint8Array() })))
-        }
-        const steps: (Step | undefined)[] = []
-        for (const line of lines) {
-          const generation = generations.get(ownerOf(line))
-          const [step] = stepsFor(deps, line, generation, merger ? 'merge' : 'restore')
-          steps.push(merger ? await merger.stepOf(line, generation, step) : step)
-        }
-        await plan.add(steps.filter((step) => step !== undefined))
-      },
-      async end(rows: Rows) {
-        const change = options.removesOthers ? 'remove' : 'keep'
-        const to = options.signal ? { signal: options.signal } : {}
-        for (const name of await ownerNames(rows, to))
-          for await (const requests of scanRequests(rows, name, to)) {
-            const found = await seen.level.getMany(requests.map(keyOf))
-            await plan.add(
-              requests.flatMap((request, i) =>
-                found[i] === undefined && isHolding(request) ? requestStep(change, request) : [],
-              ),
-            )
-          }
-      },
-    }
-  },
-})
-
-/** With `account`, only that account's own requests count, and not its quota. */
-export const accountUndo = (deps: AccountDeps, account?: string): AccountUndo => ({
-  steps:
-    account === undefined
-      ? restoreSteps(deps, { isAdmin: true })
-      : withinQuota(deps, account, restoreSteps(deps, { isAdmin: false })),
-  async plan(plan, operation, { checksContent, ...options }) {
-    let isFound = false
-    const stepsOf = (former: Former): readonly Step[] => {
-      const steps = stepsFor(deps, lineOf(former), former.generation, 'undo')
-      if (steps.length > 0 || !checksContent || former.request === undefined) return steps
-      return [{ ...requestStep('keep', former.request, lineOf(former)), isRestored: true }]
-    }
-    // All entries of a version need the same key, although its time may differ among them.
-    const keys = new Map<string, string>()
-    const newestFirst = (step: Step, { request }: Former): Step => {
-      if (account === undefined || request?.keep === undefined) return step
-      const key = keys.get(request.id) ?? ageKey(request, 'newest')
-      keys.set(request.id, key)
-      return { ...step, account: { ...step.account, key } }
-    }
-    // The newest entry comes first, and a later step overwrites it, so each request gets its oldest version.
-    for await (const chunk of scanHistory(deps.store.rows, { account, operation }, options)) {
-      const entries = chunk.filter(
-        ({ owner, former }) =>
-          account === undefined || (former.request !== undefined && !isOther(deps, owner, former.generation)),
+async function beginRestore(deps: AccountDeps, options: RestoreOptions & AbortOptions): Promise<AccountRestore> {
+  const { tables } = deps.store
+  const seen = await deps.history.stores.temporary()
+  const generations = new Map<string, number>()
+  let merger: AccountMerger | undefined
+  return {
+    [Symbol.asyncDispose]: async () => seen[Symbol.asyncDispose](),
+    async stepsOf(lines, ofClaims) {
+      deps.store.writableLog()
+      if (options.refusesNewTokens && lines.some((line) => isNewToken(tables, line)))
+        throw new ClusterError('ACCESS_DENIED', {
+          why: 'the backup would add an access token, which needs a password instead of a token',
+        })
+      for (const line of lines) if ('account' in line) generations.set(line.account.name, line.account.createdAt)
+      const requests = lines.filter((line) => 'request' in line)
+      const renamed = (request: RequestRecord) => (merger ? undefined : renamedTo(tables, request))
+      if (options.merges) merger ??= await AccountMerger.create(deps, seen, options)
+      else {
+        const keys = requests.flatMap(({ request }) => [keyOf(renamed(request) ?? request), keyOf(request)])
+        await seen.level.batch(keys.map((key) => ({ type: 'put', key, value: new Uint8Array() })))
+      }
+      const steps: Step[] = []
+      for (const line of lines) {
+        if ('request' in line) continue
+        const generation = generations.get(ownerOf(line))
+        const found = stepsOfLine(deps, line, generation)
+        steps.push(...(merger ? await merger.ofRecord(line, generation, found[0]) : found))
+      }
+      const formers = requests.flatMap(({ request, allocations, error: failure }) =>
+        // A failure in the backup must not release what has been requested again since.
+        failure !== undefined && (tables.request(request.account, request.id) ?? renamed(request))
+          ? []
+          : claimOf(request, { allocations, failure, generation: generations.get(request.account) }),
       )
-      isFound ||= entries.length > 0
-      await plan.add(entries.flatMap(({ former }) => stepsOf(former).map((step) => newestFirst(step, former))))
-    }
-    return isFound
-  },
-})
+      for (const step of await ofClaims(formers)) steps.push(merger ? await merger.ofRequest(step) : step)
+      return steps
+    },
+    async *others(rows) {
+      const reads = options.signal ? { signal: options.signal } : {}
+      for (const name of await ownerNames(rows, reads))
+        for await (const requests of scanRequests(rows, name, reads)) {
+          const found = await seen.level.getMany(requests.map(keyOf))
+          yield requests
+            .filter((request, i) => found[i] === undefined && isHolding(request))
+            .map((each) => claimOf(each))
+        }
+    },
+  }
+}
 
-const lineOf = (former: Former): BackupLine =>
-  former.request === undefined
-    ? { account: former.account }
-    : { request: former.request, allocations: former.allocations }
-
-const isOther = ({ store }: AccountDeps, name: string, generation: number | undefined): boolean =>
-  generation !== undefined && (store.find(name)?.createdAt ?? generation) !== generation
-
-/** The name may belong to a new account by now, which must not inherit the former one's quota, tokens or pins. */
-function stepsFor(
-  deps: AccountDeps,
-  line: BackupLine,
-  generation: number | undefined,
-  purpose: Purpose,
-): readonly Step[] {
-  const steps = stepsOfLine(deps, line, purpose)
-  const owner = ownerOf(line)
-  if (!isOther(deps, owner, generation)) return steps
-  const error = `it belongs to a former account named ${JSON.stringify(owner)}: remove the current one to restore it`
-  return steps.map((step) => ({ ...step, error }))
+/** The step that brings back an account or a token. There is none if the state matches it already. */
+function stepsOfLine({ store }: AccountDeps, line: RecordLine, generation: number | undefined): readonly Step[] {
+  const { tables } = store
+  const error = store.isOther(ownerOf(line), generation) ? formerAccountText(ownerOf(line)) : undefined
+  const step = (phase: 'accounts' | 'tokens', name: string, wanted = line): Step => ({
+    change: isStored(tables, line) ? 'change' : 'add',
+    pin: pinOf('', { name }),
+    what: phase.slice(0, -1),
+    record: { phase, line: wanted },
+    error,
+  })
+  if ('token' in line) {
+    const stored = tables.token(line.token.id)
+    const isSame =
+      stored !== undefined && (tables.revokedAt(stored) !== undefined || line.token.revokedAt === undefined)
+    return isSame ? [] : [step('tokens', line.token.id)]
+  }
+  const { name, quota, createdAt } = line.account
+  const stored = tables.account(name)
+  if (stored === undefined || stored.isClosed) return [step('accounts', name)]
+  // The backup's suspension is left out: it may have been lifted since, and `undo` could not take it back.
+  const isSame = QUOTA_NAMES.every((key) => stored.quota[key] === quota[key])
+  return isSame ? [] : [step('accounts', name, { account: { name, quota, createdAt } })]
 }

@@ -2,7 +2,7 @@
 
 import { isHolding, type RequestRecord, versionsOf } from '@cluster/accounts'
 import { ClusterError, type RestoredPin } from '@cluster/interface'
-import type { StepOptions } from '../claims/index.ts'
+import type { StepOptions } from '@cluster/peer-kit'
 import type { AccountDeps } from './deps.ts'
 
 /**

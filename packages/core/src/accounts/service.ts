@@ -1,17 +1,18 @@
 import type { AccessToken, AccountsApi, AccountView, Scope } from '@cluster/interface'
 import { ADMIN_ACCOUNT, SCOPES } from '@cluster/interface'
+import type { Administrator } from '@cluster/peer-kit'
 import { lru } from '@cluster/runtime/lru'
 import type { AdminUpload } from '../content/index.ts'
 import { Accounts } from './admin.ts'
-import { bulkHandlers } from './bulk-handlers.ts'
 import { VersionComparer } from './compare.ts'
 import type { AccountDeps, AccountServiceDeps } from './deps.ts'
-import { adminHistory, type HistoryView } from './history.ts'
 import { addRequestCleanup } from './leader/cleanup.ts'
 import { NameFollower } from './leader/name-follower.ts'
 import { addUsageRecount } from './leader/recount.ts'
 import { ChargeSharing } from './leader/sharing.ts'
 import { RequestWatcher } from './leader/watcher.ts'
+import { requestStore } from './request-store.ts'
+import { accountRecords } from './restore.ts'
 import { AccountStore } from './store.ts'
 import { TokenUses } from './token-uses.ts'
 import { AccountsUpgrade } from './upgrade.ts'
@@ -27,8 +28,7 @@ const VIEWS_MAX = 10_000
 export class AccountService {
   readonly api: AccountsApi
   readonly comparer: VersionComparer
-  readonly bulkHandlers: ReturnType<typeof bulkHandlers>
-  readonly historyView: HistoryView
+  readonly administrator: Administrator
   readonly upload: AdminUpload
   readonly #deps: AccountDeps
   readonly #feed: RequestFeed
@@ -43,9 +43,9 @@ export class AccountService {
     const uses = new TokenUses(deps)
     this.api = new Accounts(deps, uses, upgrade)
     this.comparer = deps.comparer
-    this.bulkHandlers = bulkHandlers(deps)
-    this.historyView = adminHistory(deps)
-    this.upload = adminUpload(new AccountRequests(deps, ADMIN_ACCOUNT, SCOPES))
+    const own = new AccountRequests(deps, ADMIN_ACCOUNT, SCOPES)
+    this.administrator = { requests: requestStore(own, { isAdmin: true }), records: accountRecords(deps) }
+    this.upload = adminUpload(own)
     this.#feed = new RequestFeed(deps)
     if (deps.consensus.accountLog === undefined) return
     new RequestWatcher(deps)

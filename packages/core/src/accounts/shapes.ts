@@ -3,19 +3,16 @@
  * does, so it is left out.
  */
 
-import type { RequestRecord, StoredPage, StoredRequest } from '@cluster/accounts'
+import type { StoredPage, StoredRequest } from '@cluster/accounts'
 import {
   type CidText,
   dateOf,
   type GlobalPinInfo,
   nanosOf,
   type PeerId,
-  PinKey,
   type PinRequest,
-  pinOf,
   type RequestPage,
   type RequestStatus,
-  type SizedPin,
   TrackerStatus,
   withoutSearchMark,
 } from '@cluster/interface'
@@ -28,23 +25,6 @@ export function publicRequest(request: StoredRequest): PinRequest {
 }
 
 export const publicPage = (page: StoredPage): RequestPage => ({ ...page, requests: page.requests.map(publicRequest) })
-
-export function pinOfRequest(request: RequestRecord): SizedPin {
-  const { cid, name, origins, mode, replicationFactorMin, replicationFactorMax, expiresAt, size } = request
-  const metadata = withoutSearchMark(request.metadata)
-  const expireAt = expiresAt === undefined ? undefined : nanosOf(expiresAt)
-  const marked = request.keep === undefined ? metadata : { ...metadata, [PinKey.versionOf]: name }
-  const pin = pinOf(cid, {
-    name,
-    metadata: marked,
-    origins,
-    mode,
-    replicationFactorMin,
-    replicationFactorMax,
-    expireAt,
-  })
-  return { ...pin, timestamp: nanosOf(dateOf(request)), ...(size !== undefined && { size }) }
-}
 
 export const TRACKER_STATUSES: Readonly<Record<RequestStatus, TrackerStatus>> = {
   queued: TrackerStatus.pinQueued,

@@ -16,15 +16,13 @@ import {
   pinMarks,
   type Rows,
 } from '@cluster/interface'
-import { assertWritable, type WritableDeps } from '@cluster/peer-kit'
+import { accountRows, assertWritable, type WritableDeps } from '@cluster/peer-kit'
 import type { Capacity } from '@cluster/replica'
 import type { BackupGuard } from '../membership/peers/index.ts'
 
 /** Limits for one proposal. They are below those of the RPC and of raft, even if every character takes three bytes. */
 const COMMANDS_MAX = 250
 const CHARACTERS_MAX = 1 << 20
-
-const NO_ROWS: Rows = { get: () => undefined, async *scan() {} }
 
 export interface AccountStoreDeps extends WritableDeps {
   readonly consensus: Pick<ConsensusSession, 'accountLog' | 'divergence'>
@@ -46,13 +44,18 @@ export class AccountStore {
   constructor(deps: AccountStoreDeps, beforeCommit?: BeforeCommit) {
     this.#beforeCommit = beforeCommit
     this.#deps = deps
-    this.rows = deps.consensus.accountLog?.rows ?? NO_ROWS
+    this.rows = accountRows(deps.consensus)
     this.tables = new Tables(this.rows)
   }
 
   find(name: string): StoredAccount | undefined {
     if (name === ADMIN_ACCOUNT) return { name, createdAt: 0, quota: {}, since: 0 }
     return ACCOUNT_NAME.test(name) ? this.tables.account(name) : undefined
+  }
+
+  /** Whether the name belongs to a new account by now, which must not inherit the former one's quota, tokens or pins. */
+  isOther(name: string, generation: number | undefined): boolean {
+    return generation !== undefined && (this.find(name)?.createdAt ?? generation) !== generation
   }
 
   /** Throws ACCOUNT_NOT_FOUND. */
@@ -133,6 +136,9 @@ export class AccountStore {
     return members.join() === this.tables.members.join() ? [] : [{ type: 'members', members }]
   }
 }
+
+export const formerAccountText = (name: string): string =>
+  `it belongs to a former account named ${JSON.stringify(name)}: remove the current one to restore it`
 
 export const errorOf = ({ code, data }: NonNullable<Outcome['refusal']>): ClusterError => new ClusterError(code, data)
 

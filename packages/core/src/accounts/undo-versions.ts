@@ -2,7 +2,7 @@
 
 import { type Command, likelyBases, possibleBases } from '@cluster/accounts'
 import { type AbortOptions, isClusterError } from '@cluster/interface'
-import type { AccountSteps } from '../claims/index.ts'
+import type { RequestStore } from '@cluster/peer-kit'
 import type { AccountDeps } from './deps.ts'
 import type { Put } from './plan.ts'
 
@@ -10,7 +10,7 @@ import type { Put } from './plan.ts'
  * Commits versions one at a time, since each is charged what it adds to those that are back. They must come newest first.
  * Once one does not fit, the older ones stay away, so that the name does not stand for them.
  */
-export function withinQuota(deps: AccountDeps, account: string, steps: AccountSteps): AccountSteps {
+export function withinQuota(deps: AccountDeps, account: string, requests: RequestStore): RequestStore {
   const { tables } = deps.store
   const refusals = new Map<string, Error>()
   const needsRoom = (command: Command): command is Put =>
@@ -18,20 +18,20 @@ export function withinQuota(deps: AccountDeps, account: string, steps: AccountSt
     command.request.keep !== undefined &&
     !command.ignoresQuota &&
     tables.request(account, command.request.id) === undefined
-  async function commitOne(command: Command, options: AbortOptions): ReturnType<AccountSteps['commit']> {
-    if (!needsRoom(command)) return steps.commit([command], options)
+  async function commitOne(command: Command, options: AbortOptions): ReturnType<RequestStore['commit']> {
+    if (!needsRoom(command)) return requests.commit([command], options)
     const { name } = command.request
     if (refusals.has(name)) return [{ error: refusals.get(name), isRecorded: false }]
     await deps.policy.catchUp(options)
-    const outcomes = await steps.commit([await withDifference(deps, command, options)], options)
+    const outcomes = await requests.commit([await withDifference(deps, command, options)], options)
     for (const { error } of outcomes) if (isClusterError(error, 'QUOTA_EXCEEDED')) refusals.set(name, error)
     return outcomes
   }
   return {
-    ...steps,
+    ...requests,
     async commit(commands, options) {
       const { pins, bytes } = tables.account(account)?.quota ?? {}
-      if ((pins ?? bytes) === undefined || !commands.some(needsRoom)) return steps.commit(commands, options)
+      if ((pins ?? bytes) === undefined || !commands.some(needsRoom)) return requests.commit(commands, options)
       const outcomes = []
       for (const command of commands) outcomes.push(...(await commitOne(command, options)))
       return outcomes

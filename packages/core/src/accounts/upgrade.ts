@@ -9,7 +9,6 @@ import {
 } from '@cluster/accounts'
 import { type AbortOptions, ClusterError, type FinalizedUpgrade, isClusterError } from '@cluster/interface'
 import { saveBackup } from '@cluster/runtime/backup'
-import { backupOf } from '../claims/index.ts'
 import type { AccountDeps } from './deps.ts'
 
 const unsupported = (why: string): ClusterError => new ClusterError('ACCOUNTS_UNSUPPORTED', { why })
@@ -79,7 +78,7 @@ export class AccountsUpgrade {
     const { version } = request
     if (store.tables.version >= version) return { hasSwitched: false, backup: '' }
     const backup = credentials.upgradeBackup ?? ''
-    if (backup !== '') await saveBackup(backupOf(this.#deps, options), backup)
+    if (backup !== '') await saveBackup(this.#deps.pins.backup(options), backup)
     const [text = '{}'] = await log.commit([encodeSwitchRequest(request)], options)
     const { refusal }: Outcome = JSON.parse(text)
     // A leader that lacks the version does not know the request.

@@ -1,17 +1,9 @@
-/** Reads and changes of the pinset. */
+/** What should be stored: the use cases of claims, and the store of plain pins. */
 
-export type { AccountEdit, AccountRestore, AccountSteps, AccountUndo, StepOptions } from './bulk/account-steps.ts'
-export { applyChanges } from './bulk/changes.ts'
-export { editPins } from './bulk/edit.ts'
-export { withEdit } from './bulk/edit-pin.ts'
-export { asUndone } from './bulk/former-pin.ts'
-export { expiryConflict, REMOVED_HERE } from './bulk/merge.ts'
-export type { Plan, Step } from './bulk/plan.ts'
-export { backupOf, restorePins } from './bulk/restore.ts'
-export { orWithOneReplica } from './bulk/restore-pin.ts'
-export { undoOperation } from './bulk/undo.ts'
+export { restorePins } from './bulk/restore.ts'
 export { isPastForMajority } from './expiry/expiry.ts'
+export { claimHandlers } from './handlers.ts'
 export { holdersOf, ipfsPathOf, resolveName } from './names.ts'
-export { assertIsContent, planAllocation } from './pin.ts'
+export { planAllocation } from './pin.ts'
 export { PinService, type PinsDeps } from './service.ts'
 export { PartPins } from './shards/part-pins.ts'

@@ -4,7 +4,6 @@ import {
   type CidText,
   ClusterError,
   isClusterError,
-  isCommonCid,
   modeOfDepth,
   type PeerId,
   PIN_TYPE_NAMES,
@@ -14,10 +13,10 @@ import {
   type WriteOptions,
   withOwnCid,
 } from '@cluster/interface'
-import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
 import {
   asOperation,
   asOwnPin,
+  assertIsContent,
   assertWritable,
   catchUpIfNew,
   isPast,
@@ -164,17 +163,6 @@ export function withFactors({ settings }: WriteDeps, pin: Pin): Pin {
     replicationFactorMax: max,
     allocations: min === -1 ? [] : pin.allocations,
   }
-}
-
-/** Whether a CID is the key of an IPNS name. It has no content, so pinning it would be retried forever. */
-const isKey = (cid: CidText): boolean => {
-  if (isCommonCid(cid)) return false
-  const [version, codec] = cidToBytes(cid)
-  return version === 1 && codec === LIBP2P_KEY
-}
-
-export function assertIsContent(cid: CidText): void {
-  if (isKey(cid)) throw refuse(`${cid} is the key of an IPNS name, not content: pin the path /ipns/KEY instead`)
 }
 
 function checkPin({ clock, history }: WriteDeps, pin: Pin, existing: Pin | undefined): Pin {

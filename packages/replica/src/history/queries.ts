@@ -11,7 +11,7 @@ export async function completeHistory(deps: UndoDeps, options: AbortOptions): Pr
   throw new ClusterError('HISTORY_INCOMPLETE', { why: 'this peer is still fetching the history from other peers' })
 }
 
-/** The former pins of the pinset, newest first. `core/src/accounts/history.ts` has the history as users see it. */
+/** The former pins of the pinset, newest first. `core/src/claims/history.ts` has the history as users see it. */
 export async function* formerPins(
   deps: UndoDeps,
   { operation, ...options }: { readonly operation?: string } & AbortOptions = {},

@@ -13,11 +13,11 @@ import {
   logUnpinned,
   newOperation,
   parseOperation,
+  pinOfRequest,
   plausibleTimes,
 } from '@cluster/peer-kit'
 import { isPastForMajority } from '../../claims/index.ts'
 import type { AccountDeps } from '../deps.ts'
-import { pinOfRequest } from '../shapes.ts'
 import { isLeader } from './watcher.ts'
 
 const INTERVAL_MAX_MS = 60_000

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type StoredRequest, subjectOfKey } from '@cluster/accounts'
 import { type AbortOptions, ADMIN_ACCOUNT, errorText, followedPath, PinKey, pinMarks, SCOPES } from '@cluster/interface'
-import { formatOperation, IPNS_FOLLOW_INTERVAL_MS, newOperation } from '@cluster/peer-kit'
+import { formatOperation, IPNS_FOLLOW_INTERVAL_MS, newOperation, pinOfRequest } from '@cluster/peer-kit'
 import { inParallel } from '@cluster/runtime/parallel'
 import type { AccountDeps } from '../deps.ts'
 import {
@@ -13,7 +13,6 @@ import {
   unmarkOthers,
   withMetadata,
 } from '../following.ts'
-import { pinOfRequest } from '../shapes.ts'
 import { AccountRequests } from '../view/requests.ts'
 import { isLeader } from './watcher.ts'
 

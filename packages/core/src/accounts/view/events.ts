@@ -1,8 +1,8 @@
 import { differingOptions, isListed, type StoredRequest, subjectOfKey } from '@cluster/accounts'
 import type { AbortOptions, RowWrite, StateChange } from '@cluster/interface'
+import { pinOfRequest } from '@cluster/peer-kit'
 import { ChangeFeed } from '@cluster/pinset'
 import type { AccountDeps } from '../deps.ts'
-import { pinOfRequest } from '../shapes.ts'
 import type { AccountRequests } from './requests.ts'
 
 /** The changes of all accounts' requests. They share one buffer, and each reader sees only its own. */

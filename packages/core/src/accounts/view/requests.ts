@@ -46,6 +46,7 @@ import {
   markedMetadata,
   mergedPin,
   type Provenance,
+  pinOfRequest,
 } from '@cluster/peer-kit'
 import { assertPublishable, checkNewLink } from '@cluster/publishing'
 import { decodePing } from '../../membership/peers/index.ts'
@@ -64,7 +65,7 @@ import {
 import { makeNewest } from '../newest.ts'
 import { checkedPin, freshId, type Put, place, plainId, recordOfPin, versionId, withShardFactors } from '../plan.ts'
 import { nextRetention, releaseOutdated, withRetention } from '../retention.ts'
-import { pinOfRequest, publicPage, publicRequest } from '../shapes.ts'
+import { publicPage, publicRequest } from '../shapes.ts'
 import { assertMayName } from './foreign-uploads.ts'
 
 const ID = /^[0-9a-f]{32}$/

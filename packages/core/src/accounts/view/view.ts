@@ -18,16 +18,13 @@ import {
 } from '@cluster/interface'
 import { missingScope, type Operation, withRefusals } from '@cluster/interface/api'
 import { parseCid } from '@cluster/interface/forms'
-import { catchUpIfNew } from '@cluster/peer-kit'
-import { applyChanges, editPins, ipfsPathOf, resolveName, undoOperation } from '../../claims/index.ts'
+import { catchUpIfNew, pinOfRequest } from '@cluster/peer-kit'
+import { ipfsPathOf, resolveName } from '../../claims/index.ts'
 import { add, addBlocks, addCar, dagAt, entriesAt, fileAt } from '../../content/index.ts'
 import { RPC_PROTOCOL } from '../../membership/peers/index.ts'
 import { conditionAskedBy } from '../../status/index.ts'
-import { accountEdit } from '../edit.ts'
-import { accountHistory } from '../history.ts'
-import { accountUndo } from '../restore.ts'
-import { PEER_NAME, pinOfRequest, statusOfRequest, TRACKER_STATUSES } from '../shapes.ts'
-import { bulkSteps } from './bulk.ts'
+import { PEER_NAME, statusOfRequest, TRACKER_STATUSES } from '../shapes.ts'
+import { accountClaims } from './claims.ts'
 import type { RequestFeed } from './events.ts'
 import { assertMayEnter } from './foreign-uploads.ts'
 import type { AccountRequests } from './requests.ts'
@@ -66,6 +63,7 @@ function accountHandlers(requests: AccountRequests, feed: RequestFeed, running: 
     ...reads(requests),
     ...writes(requests),
     ...downloads(requests),
+    ...accountClaims(requests),
     sites: accountSites(requests),
     id,
     async *peers() {
@@ -92,23 +90,6 @@ function accountHandlers(requests: AccountRequests, feed: RequestFeed, running: 
       upload(requests, running, { addOptions, options }, (own, owner) =>
         addBlocks(deps, prompt(parts, deps.clock), own, { ...options, owner: decodableOnly(owner, 'the upload') }),
       ),
-    history: (options) => accountHistory(requests).history(options),
-    operations: (options) => accountHistory(requests).operations(options),
-    async *undo(operation, options = {}) {
-      await requests.ready(options)
-      yield* undoOperation(deps, operation, options, { ...accountUndo(deps, name), isExclusive: true })
-    },
-    async *editPins(selection, edit, options = {}) {
-      // The results list pins.
-      requests.need('read')
-      await requests.ready(options)
-      yield* editPins(deps, { selection, edit }, options, { ...accountEdit(deps, name, edit), isExclusive: true })
-    },
-    async *bulk(changes, options = {}) {
-      await requests.ready(options)
-      const purges = options.purges === true || !requests.holdsRemovals(options)
-      yield* applyChanges(deps, changes, { ...options, purges }, bulkSteps(requests))
-    },
   }
 }
 

@@ -8,39 +8,21 @@ import {
   type ErrorCode,
   errorText,
   isClusterError,
-  isEverywhere,
   isOneOf,
-  type PeerId,
-  PINSET_BACKUP,
-  type Pin,
-  type PinEdit,
   PinType,
-  pinMarks,
   type RestoredPin,
-  rulesOf,
   type WriteOptions,
 } from '@cluster/interface'
-import {
-  assertWritable,
-  formatOperation,
-  isOnlyRequested,
-  isRequested,
-  logBulkChange,
-  newOperation,
-  ownPin,
-} from '@cluster/peer-kit'
+import type { Caller, ClaimStore, Preparing, Step, StepOptions } from '@cluster/peer-kit'
+import { assertWritable, formatOperation, logBulkChange, newOperation } from '@cluster/peer-kit'
 import { goMembers } from '@cluster/peer-kit/rpc'
-import { differingKeys, isPart } from '@cluster/pinset'
 import { spoolGuard } from '@cluster/replica'
 import { pause } from '@cluster/runtime'
 import type { BulkDeps } from '../deps.ts'
-import { type PlanOptions, planPin, refuse } from '../pin.ts'
 import { alignShards } from '../shards/replication.ts'
-import { assertRemovable, unpinRoot } from '../unpin.ts'
-import type { AccountSteps } from './account-steps.ts'
-import { prepareEdit } from './edit-pin.ts'
-import { BATCH_WEIGHT_MAX, PHASES, Plan, type Step, weightOf } from './plan.ts'
-import { planRestoredPin, restorePin } from './restore-pin.ts'
+import { prepareEdit } from './edit-claim.ts'
+import { PlainPins } from './plain-pins.ts'
+import { BATCH_WEIGHT_MAX, PHASES, Plan, weightOf } from './plan.ts'
 import { ShardCheck } from './shard-check.ts'
 
 /** The number of concurrent writes, for those that cannot be part of a batch. */
@@ -60,7 +42,6 @@ export interface BulkRequest {
   plan(plan: Plan): Promise<void>
   /** Whether the input may contain the root of sharded content without all of that root's shards. */
   readonly mayLackShards?: boolean
-  readonly accounts?: AccountSteps | undefined
   /** Amends the results of steps that have been committed. */
   readonly review?:
     | ((steps: readonly Step[], results: readonly RestoredPin[]) => Promise<readonly RestoredPin[]>)
@@ -73,7 +54,8 @@ export interface BulkRequest {
  */
 export async function* applyBulkChange(
   deps: BulkDeps,
-  { command, plan: fill, mayLackShards, review, accounts }: BulkRequest,
+  caller: Caller,
+  { command, plan: fill, mayLackShards, review }: BulkRequest,
   options: BulkOptions & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
   assertWritable(deps)
@@ -82,7 +64,7 @@ export async function* applyBulkChange(
   await using plan = await Plan.create(deps.history.stores, spoolGuard(deps.capacity.assertStateRoom))
   await fill(plan)
   const removals = (await plan.count('removals')) + (await plan.count('sharded removals'))
-  using operation = new BulkOperation(deps, command, options, { shards, accounts })
+  using operation = new BulkOperation(deps, caller, { command, shards }, options)
   await operation.allowRemovals({ removals, invalid: 0 })
   const unreviewed: (readonly [readonly Step[], readonly RestoredPin[]])[] = []
   async function* reviewed() {
@@ -109,7 +91,7 @@ interface Task {
   /** The step's commands for accounts. */
   commands?: readonly Command[] | undefined
   followUp?: readonly Command[] | undefined
-  /** Carries out the step on its own. Undefined if there is nothing to write. */
+  /** Carries out a step that cannot be part of a batch. */
   run?: () => Promise<void>
 }
 
@@ -121,12 +103,11 @@ export class BulkOperation implements Disposable {
   readonly #deps: BulkDeps
   readonly #command: string
   readonly #options: BulkOptions & ChangeOptions
-  readonly #shards: ShardCheck | undefined
-  readonly #accounts: AccountSteps | undefined
+  readonly #caller: Caller
+  readonly #pins: PlainPins
   readonly #id: string
   readonly #writes: WriteOptions & { readonly operation: string }
   readonly #counts = { add: 0, change: 0, remove: 0, keep: 0, failed: 0 }
-  #withoutHistory: readonly PeerId[] = []
   /** The number of lines in the whole input that are known to fail, and of lines that have failed so far. */
   #invalid = 0
   #failed = 0
@@ -135,17 +116,17 @@ export class BulkOperation implements Disposable {
 
   constructor(
     deps: BulkDeps,
-    command: string,
+    caller: Caller,
+    { command, shards }: { readonly command: string; readonly shards?: ShardCheck },
     options: BulkOptions & ChangeOptions,
-    { shards, accounts }: { shards?: ShardCheck; accounts?: AccountSteps | undefined },
   ) {
     const { purges, signal } = options
     const operation = newOperation(deps, command, { ...options, hasGrace: !purges })
     this.#deps = deps
     this.#command = command
     this.#options = options
-    this.#shards = shards
-    this.#accounts = accounts
+    this.#caller = caller
+    this.#pins = new PlainPins(deps, shards)
     this.#id = operation.id
     this.#writes = { ...(signal && { signal }), operation: formatOperation(operation) }
   }
@@ -163,7 +144,13 @@ export class BulkOperation implements Disposable {
     const { maxRemovals: max = Number.POSITIVE_INFINITY } = this.#options
     if (removals > max) throw new ClusterError('TOO_MANY_REMOVALS', { removals, max })
     this.#invalid = invalid
-    if (removals > 0) this.#withoutHistory = await goMembers(this.#deps, this.#options)
+    if (removals > 0) this.#pins.withoutHistory = await goMembers(this.#deps, this.#options)
+  }
+
+  /** Throws if the step would be refused, whatever the size of its content. */
+  async check(step: Step): Promise<void> {
+    const size = Promise.resolve(undefined)
+    await this.#write(step, { ...this.#options, operation: '', isDryRun: true, size, report() {} })
   }
 
   /**
@@ -179,21 +166,12 @@ export class BulkOperation implements Disposable {
     const tasks: Task[] = []
     for (const [i, step] of steps.entries()) {
       const { pin, change, what, keepsLink, linkNote } = step
-      const task: Task = {
-        result: {
-          cid: pin.cid,
-          name: pin.name,
-          change,
-          what,
-          error: '',
-          ...(keepsLink && { keepsLink }),
-          ...(linkNote && { linkNote }),
-        },
-      }
+      const links = { ...(keepsLink && { keepsLink }), ...(linkNote && { linkNote }) }
+      const task: Task = { result: { cid: pin.cid, name: pin.name, change, what, error: '', ...links } }
       tasks.push(task)
       await this.#attempt(task, () => this.#prepare(task, step, sizes[i]))
       // A real run reports a change, because it commits even an unchanged pin.
-      if (this.#options.isDryRun && step.isRequest && isUnchanged(task.result)) task.result.change = 'keep'
+      if (this.#options.isDryRun && step.isFromClient && isUnchanged(task.result)) task.result.change = 'keep'
     }
     if (!this.#options.isDryRun) {
       await this.#commit(tasks)
@@ -226,7 +204,7 @@ export class BulkOperation implements Disposable {
   }
 
   #sizeOf(step: Step): Promise<number | undefined> | undefined {
-    if (this.#accounts?.handles(step)) return undefined
+    if (this.#storeOf(step) !== this.#pins) return undefined
     const { change, pin, edit } = step
     const { settings, capacity } = this.#deps
     const min = edit === undefined ? pin.replicationFactorMin : (edit.replicationFactorMin ?? -1)
@@ -251,89 +229,43 @@ export class BulkOperation implements Disposable {
     if (result.change !== 'remove') this.#failed++
   }
 
-  async #prepare(task: Task, step: Step, size: PlanOptions['size']): Promise<void> {
+  /** After a failed commit, it is unknown which of its tasks were written. */
+  #failAll(tasks: readonly Task[], err: unknown): void {
+    this.#options.signal?.throwIfAborted()
+    this.#fatal = err
+    for (const task of tasks) this.#fail(task, err)
+  }
+
+  #storeOf({ pin, requestId, record }: Step): ClaimStore {
+    const isPlain = (this.#caller.account ?? pin.request ?? requestId ?? record) === undefined
+    return isPlain ? this.#pins : this.#caller.requests
+  }
+
+  async #prepare(task: Task, step: Step, size: StepOptions['size']): Promise<void> {
     if (step.error !== undefined) throw new ClusterError('BAD_REQUEST', { why: step.error })
     if (step.change === 'keep') return
-    if (this.#accounts?.handles(step)) return this.#prepareCommands(task, step, this.#accounts)
-    if (step.change === 'remove') return this.#prepareRemoval(task, step)
-    if (step.ifMissing && (await ownPin(this.#deps.state, step.pin.cid)) !== undefined)
-      return void Object.assign(task.result, { change: 'keep' })
-    const options = { ...this.#writes, size }
-    if (step.edit !== undefined) return this.#prepareEdit(task, step.edit, options)
-    return step.isRequest ? this.#preparePin(task, step.pin, options) : this.#prepareRestore(task, step.pin, options)
+    const report = (result: Partial<RestoredPin>) => void Object.assign(task.result, result)
+    const prepared = await this.#write(step, { ...this.#options, ...this.#writes, size, report })
+    if (prepared === undefined) return
+    if (step.change === 'remove') this.#assertMayRemove()
+    if ('commands' in prepared) Object.assign(task, prepared)
+    else if ('batched' in prepared) task.write = prepared.batched
+    else task.run = prepared.run
   }
 
-  async #prepareCommands(task: Task, step: Step, accounts: AccountSteps): Promise<void> {
-    const { commands, followUp, result } = await accounts.prepare(step, { ...this.#options, ...this.#writes })
-    Object.assign(task.result, result)
-    if (task.result.change === 'remove') this.#assertMayRemove()
-    task.commands = commands
-    task.followUp = followUp
-  }
-
-  async #preparePin(task: Task, request: Pin, options: PlanOptions): Promise<void> {
-    const deps = this.#deps
-    if (request.type !== PinType.data)
-      throw refuse(`${request.cid} is part of sharded content, which can only be pinned by adding it`)
-    const stored = await ownPin(deps.state, request.cid)
-    if (stored !== undefined) task.result.change = 'change'
-    const { pin, gained, size } = await planPin(deps, request, options)
-    if (stored !== undefined)
-      task.result.what = differingKeys(stored, pin).join(', ') || (gained.length > 0 ? 'allocations' : '')
-    if (!this.#options.isDryRun) deps.placement.reserve(gained, size)
-    this.#setWrite(task, { type: 'pin', pin })
-  }
-
-  async #prepareEdit(task: Task, edit: PinEdit, options: PlanOptions): Promise<void> {
-    const report = (result: Partial<RestoredPin>) => Object.assign(task.result, result)
-    const { isDryRun } = this.#options
-    const write = await prepareEdit(this.#deps, { cid: task.result.cid, edit }, report, { ...options, isDryRun })
-    if (write !== undefined) task.run = () => this.#whileBusy(() => write(this.#writes))
-  }
-
-  async #prepareRestore(task: Task, former: Pin, options: PlanOptions): Promise<void> {
-    const deps = this.#deps
-    if (task.result.change === 'add' && pinMarks(former).savedFrom === PINSET_BACKUP)
-      await deps.backupGuard.assertMaySave({ ...this.#writes, namesPeers: true })
-    const { pin, gained, isUnderReplicated } = await planRestoredPin(deps, former, options)
-    if (isUnderReplicated) task.result.isUnderReplicated = true
-    if (pin.type === PinType.data) {
-      if (!this.#options.isDryRun) deps.placement.reserve(gained)
-      return this.#setWrite(task, { type: 'pin', pin })
-    }
-    task.run = async () => {
-      await restorePin(deps, former, this.#writes)
-      if (!isPart(pin)) await this.#shards?.complete(former, this.#writes)
-    }
-  }
-
-  async #prepareRemoval(task: Task, { pin: { cid }, isRequest }: Step): Promise<void> {
-    const { result } = task
-    const pin = await this.#deps.state.get(cid)
-    // Not a failure, so that an interrupted change can be repeated.
-    if (pin === undefined) return void (isRequest && Object.assign(result, { change: 'keep', what: 'not pinned' }))
-    if (isOnlyRequested(pin)) return void Object.assign(result, { change: 'keep', what: 'requested by accounts' })
-    result.name = pin.name
-    const { managed } = rulesOf(pin)
-    if (managed) return void Object.assign(result, { change: 'keep', what: managed.what })
-    result.what = isRequested(pin) ? 'requested by accounts' : removalNote(this.#deps, pin, this.#withoutHistory)
-    this.#assertMayRemove()
-    assertRemovable(pin)
-    if (pin.type !== PinType.meta) return this.#setWrite(task, { type: 'unpin', pin })
-    // Ignore the abort signal: stopping halfway would leave a root without some of its shards.
-    task.run = () => unpinRoot(this.#deps, pin, { operation: this.#writes.operation })
+  #write(step: Step, options: StepOptions): Preparing {
+    const { records } = this.#caller
+    const store = this.#storeOf(step)
+    if (step.record !== undefined && records !== undefined) return records.restore(step, options)
+    if (step.change === 'remove') return store.remove(step, options)
+    if (step.edit !== undefined) return prepareEdit(this.#deps, store, { claim: step.pin, edit: step.edit }, options)
+    return step.isFromClient ? store.put(step, options) : store.restore(step, options)
   }
 
   #assertMayRemove(): void {
     const failed = Math.max(this.#failed, this.#invalid)
     if (failed > 0)
       throw new Error(`not removed, because ${failed} ${failed === 1 ? 'pin' : 'pins'} of the input failed`)
-  }
-
-  #setWrite(task: Task, write: BatchedWrite): void {
-    task.write = write
-    const method = write.type === 'pin' ? 'logPin' : 'logUnpin'
-    task.run = () => this.#whileBusy(() => this.#deps.consensus[method](write.pin, this.#writes))
   }
 
   /** Slows the operation down to the speed of the cluster. After BUSY, nothing was written. */
@@ -350,10 +282,7 @@ export class BulkOperation implements Disposable {
 
   async #commit(tasks: readonly Task[]): Promise<void> {
     // The state machine can still refuse an addition, for example for the quota, so removals wait for the outcome.
-    const { remove = [], other = [] } = Object.groupBy(
-      tasks.filter(({ commands }) => commands !== undefined),
-      ({ result }) => (result.change === 'remove' ? 'remove' : 'other'),
-    )
+    const { remove, other } = byRemoval(tasks.filter(({ commands }) => commands !== undefined))
     // A client that goes away must not leave a rename half done.
     const options = other.some(({ followUp }) => followUp) ? {} : this.#writes
     await this.#commitCommands(other, options)
@@ -372,32 +301,29 @@ export class BulkOperation implements Disposable {
     const owners = tasks.flatMap((task) => task.commands?.map(() => task) ?? [])
     try {
       if (this.#fatal !== undefined) throw this.#fatal
-      const outcomes = await this.#accounts?.commit(
+      const outcomes = await this.#caller.requests.commit(
         tasks.flatMap(({ commands }) => commands ?? []),
         options,
       )
       for (const [i, task] of owners.entries()) {
-        const { error, isRecorded = false } = outcomes?.[i] ?? {}
+        const { error, isRecorded = false } = outcomes[i] ?? {}
         this.#isRecorded ||= isRecorded
         if (error !== undefined) this.#fail(task, error)
       }
     } catch (err) {
-      this.#options.signal?.throwIfAborted()
-      this.#fatal = err
-      for (const task of tasks) this.#fail(task, err)
+      this.#failAll(tasks, err)
     }
   }
 
   async #commitPins(tasks: readonly Task[], failedBefore: number): Promise<void> {
     const isBatched =
       this.#failed === failedBefore && (await this.#commitBatch(tasks.filter(({ write }) => write !== undefined)))
-    const left = tasks.filter(({ write, run }) => run !== undefined && !(isBatched && write !== undefined))
-    const additions = left.filter(({ result }) => result.change !== 'remove')
-    const removals = left.filter(({ result }) => result.change === 'remove')
+    const left = tasks.filter(({ write, run }) => run !== undefined || (write !== undefined && !isBatched))
+    const { remove: removals, other: additions } = byRemoval(left)
     const commit = (task: Task) =>
       this.#attempt(task, async () => {
         if (task.result.change === 'remove' && this.#failed > failedBefore) this.#assertMayRemove()
-        await task.run?.()
+        await this.#whileBusy(async () => (task.write ? this.#logAlone(task.write) : task.run?.()))
       })
     for (const group of [additions, removals.filter(({ write }) => write !== undefined)])
       for (let i = 0; i < group.length; i += SINGLE_WRITES_MAX)
@@ -407,6 +333,10 @@ export class BulkOperation implements Disposable {
     for (const task of removals) if (task.write === undefined) await commit(task)
   }
 
+  #logAlone({ type, pin }: BatchedWrite): Promise<void> {
+    return this.#deps.consensus[type === 'pin' ? 'logPin' : 'logUnpin'](pin, this.#writes)
+  }
+
   /** Returns false if the tasks must be written one by one, as with a Go leader. */
   async #commitBatch(tasks: readonly Task[]): Promise<boolean> {
     if (tasks.length === 0 || this.#fatal !== undefined) return false
@@ -414,9 +344,7 @@ export class BulkOperation implements Disposable {
     try {
       return (await this.#whileBusy(async () => this.#deps.consensus.logBatch?.(writes, this.#writes))) ?? false
     } catch (err) {
-      this.#options.signal?.throwIfAborted()
-      this.#fatal = err
-      for (const task of tasks) this.#fail(task, err)
+      this.#failAll(tasks, err)
       return true
     }
   }
@@ -428,6 +356,11 @@ const concernsShards = ({ change, what, edit }: Step): boolean =>
     edit?.expireAt !== undefined ||
     (edit?.replicationFactorMin ?? edit?.replicationFactorMax) !== undefined)
 
+const byRemoval = (tasks: readonly Task[]) => ({
+  remove: tasks.filter(({ result }) => result.change === 'remove'),
+  other: tasks.filter(({ result }) => result.change !== 'remove'),
+})
+
 const isUnchanged = ({ change, what, error }: RestoredPin): boolean =>
   change === 'change' && what === '' && error === ''
 
@@ -436,9 +369,7 @@ const isUnchanged = ({ change, what, error }: RestoredPin): boolean =>
  * update writes the stored one. The additions then come first, so that their failure can stop the removals.
  */
 function byWeight(tasks: readonly Task[]): readonly (readonly Task[])[] {
-  const { remove = [], other = [] } = Object.groupBy(tasks, ({ result }) =>
-    result.change === 'remove' ? 'remove' : 'other',
-  )
+  const { remove, other } = byRemoval(tasks)
   const batches: Task[][] = []
   let room = -1
   for (const task of [...other, ...remove]) {
@@ -451,16 +382,4 @@ function byWeight(tasks: readonly Task[]): readonly (readonly Task[])[] {
     room -= weight
   }
   return batches.length > 1 ? batches : [tasks]
-}
-
-/**
- * Returns the warning to show for an unpin if some peers keep no undo history. If the leader keeps no history, the
- * unpin cannot be undone. If no peer that the pin is allocated to keeps a history, the content is freed without a grace
- * period.
- */
-function removalNote({ consensus }: BulkDeps, pin: Pin, withoutHistory: readonly PeerId[]): string {
-  if (withoutHistory.length === 0) return ''
-  if (withoutHistory.includes(consensus.status().leader ?? '')) return 'no undo'
-  if (isEverywhere(pin)) return ''
-  return pin.allocations.every((peer) => withoutHistory.includes(peer)) ? 'no grace period' : ''
 }

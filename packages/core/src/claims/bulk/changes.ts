@@ -8,14 +8,13 @@ import {
   pinOf,
   type RestoredPin,
 } from '@cluster/interface'
+import type { Caller, Step } from '@cluster/peer-kit'
 import { assertWritable, isCommand, SINGLE_COMMANDS } from '@cluster/peer-kit'
 import { CidSet } from '@cluster/pinset'
 import { spoolGuard } from '@cluster/replica'
 import type { BulkDeps } from '../deps.ts'
-import { planPin } from '../pin.ts'
-import type { AccountSteps } from './account-steps.ts'
 import { BulkOperation } from './apply.ts'
-import { BATCH_MAX, BATCH_WEIGHT_MAX, type Step, weightOf } from './plan.ts'
+import { BATCH_MAX, BATCH_WEIGHT_MAX, weightOf } from './plan.ts'
 import { ReadAhead } from './read-ahead.ts'
 
 /**
@@ -27,13 +26,13 @@ const UNREAD_MS = 1_000
 /**
  * Applies a stream of pins and unpins in order, as one operation. Pins are applied as they arrive. The first unpin
  * waits until the rest of the input has been read, because nothing may be removed unless the input is complete and
- * valid. The changes that `accounts` handles apply to an account's requests instead of the administrator's pins.
+ * valid.
  */
 export async function* applyChanges(
   deps: BulkDeps,
+  caller: Caller,
   lines: AsyncIterable<BulkLine>,
   { command = 'bulk', ...options }: { readonly command?: string } & BulkOptions & ChangeOptions = {},
-  accounts?: AccountSteps,
 ): AsyncGenerator<readonly RestoredPin[]> {
   if (!isCommand(command))
     throw new ClusterError('BAD_REQUEST', {
@@ -53,15 +52,9 @@ export async function* applyChanges(
   const beforeWrite = spoolGuard(deps.capacity.assertStateRoom)
   const limits = { batchMax: BATCH_MAX, shareOf, beforeWrite }
   await using readAhead = new ReadAhead(deps.history.stores, counted(), { ...options, ...limits })
-  using operation = new BulkOperation(deps, SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command, options, {
-    accounts,
-  })
-  const check = (pin: Pin): Promise<unknown> => {
-    const step = stepOf({ type: 'pin', pin })
-    return accounts?.handles(step)
-      ? accounts.prepare(step, { ...options, operation: '', isDryRun: true })
-      : planPin(deps, pin, { ...options, size: Promise.resolve(undefined) })
-  }
+  const label = SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command
+  using operation = new BulkOperation(deps, caller, { command: label }, options)
+  const check = (pin: Pin) => operation.check(stepOf({ type: 'pin', pin }))
   let isVerified = false
   const verify = async (current: readonly BulkLine[]) => {
     await readAhead.readAll()
@@ -113,9 +106,9 @@ async function countRefusedPins(sources: readonly Batches[], check: (pin: Pin) =
 }
 
 function stepOf(line: BulkLine): Step {
-  if (line.type === 'pin') return { change: 'add', pin: line.pin, what: '', isRequest: true }
+  if (line.type === 'pin') return { change: 'add', pin: line.pin, what: '', isFromClient: true }
   if (line.type === 'unpin')
-    return { change: 'remove', pin: pinOf(line.cid), what: '', isRequest: true, requestId: line.request }
+    return { change: 'remove', pin: pinOf(line.cid), what: '', isFromClient: true, requestId: line.request }
   return { change: 'keep', pin: pinOf(line.cid), what: '', error: line.error }
 }
 

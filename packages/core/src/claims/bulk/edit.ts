@@ -1,56 +1,54 @@
 import {
-  type AbortOptions,
   type ChangeOptions,
   ClusterError,
   isReservedKey,
   type Pin,
   type PinEdit,
-  PinKey,
   type PinSelection,
   pinHasText,
   pinOf,
   type RestoredPin,
   rulesOf,
 } from '@cluster/interface'
-import { isPast, ownPins } from '@cluster/peer-kit'
-import { isPart } from '@cluster/pinset'
+import { type Caller, type Claim, isPast, type Step, sharingOf } from '@cluster/peer-kit'
 import type { BulkDeps } from '../deps.ts'
 import { withFactors } from '../pin.ts'
-import type { AccountEdit } from './account-steps.ts'
 import { applyBulkChange } from './apply.ts'
-import { withEdit } from './edit-pin.ts'
-import { BATCH_MAX, type Plan, type Step } from './plan.ts'
+import { withEdit } from './edit-claim.ts'
+import { cidsOf, storesOf } from './plain-pins.ts'
+import { chunksOf, type Plan } from './plan.ts'
 
 const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
-/** Changes some options of the selected pins, as one operation (docs/internals/bulk.md#edits). */
+/** Changes some options of the selected claims, as one operation (docs/internals/bulk.md#edits). */
 export function editPins(
   deps: BulkDeps,
+  caller: Caller,
   { selection, edit }: { readonly selection: PinSelection; readonly edit: PinEdit },
   options: { readonly isDryRun?: boolean } & ChangeOptions = {},
-  accounts: AccountEdit,
 ): AsyncGenerator<readonly RestoredPin[]> {
   const reads = options.signal ? { signal: options.signal } : {}
   const plan = async (steps: Plan): Promise<void> => {
     checkEdit(deps, edit)
     const { selects, missing } = selectorOf(selection)
-    for await (const chunk of accounts.isExclusive ? [] : candidates(deps, selection, reads)) {
-      const pins = ownPins(chunk).filter((pin) => !isPart(pin) && selects(pin))
-      await steps.add(pins.map((pin) => ({ change: 'change', pin, what: '', edit })))
-    }
-    await accounts.plan(steps, selects, reads)
+    const renamed: Claim[] = []
+    for (const store of storesOf(deps, caller))
+      for await (const chunk of store.list(selection, reads)) {
+        const claims = chunk.filter(selects)
+        renamed.push(...claims.filter(({ name, request }) => request?.keep && name !== (edit.name ?? name)))
+        const other = renamed.find(({ name }) => name !== renamed[0]?.name)
+        if (other !== undefined)
+          throw badRequest(
+            `cannot rename the versions of ${JSON.stringify(other.name)}: versions of another name are selected too. Rename one name at a time`,
+          )
+        await steps.add(claims.map((pin) => ({ change: 'change', pin, what: '', edit })))
+      }
+    await caller.requests.assertMayRename(renamed, edit.name ?? '', reads)
     for (const chunk of chunksOf(missing())) await steps.add(chunk)
   }
   // A grace period for an account's renamed versions would take space that no quota accounts for.
-  const purges = accounts.isExclusive
-  return applyBulkChange(deps, { command: commandOf(edit), plan, accounts: accounts.steps }, { ...options, purges })
-}
-
-/** The history shows a share and its stop as what they are. */
-function commandOf({ metadata = {}, ...others }: PinEdit): string {
-  const { [PinKey.published]: mark, [PinKey.publishHidden]: _, ...rest } = metadata
-  if (mark === undefined || Object.values({ ...others, ...rest }).some((value) => value !== undefined)) return 'edit'
-  return mark === null ? 'unshare' : 'share'
+  const purges = caller.account !== undefined
+  return applyBulkChange(deps, caller, { command: sharingOf(edit) ?? 'edit', plan }, { ...options, purges })
 }
 
 /** Refuses what would fail for every pin. */
@@ -65,8 +63,6 @@ function checkEdit(deps: BulkDeps, edit: PinEdit): void {
   if (edit.replicationFactorMin !== undefined && edit.replicationFactorMax !== undefined)
     withFactors(deps, withEdit(pinOf(''), edit))
 }
-
-const cidsOf = ({ cids = [], pins = [] }: PinSelection) => [...new Set([...cids, ...pins.map(({ cid }) => cid)])]
 
 /** `missing` returns a failed step for each CID and name that `selects` has not seen. */
 function selectorOf(selection: PinSelection) {
@@ -103,23 +99,4 @@ function matches({ search, metadata = {}, after, before }: NonNullable<PinSelect
     (after === undefined || (timestamp !== undefined && timestamp >= after)) &&
     (before === undefined || (timestamp !== undefined && timestamp <= before))
   )
-}
-
-/** Yields at least the selected pins of the pinset. */
-async function* candidates(
-  { state }: BulkDeps,
-  selection: PinSelection,
-  options: AbortOptions,
-): AsyncGenerator<readonly Pin[]> {
-  const { names = [], filter } = selection
-  if (filter !== undefined) return yield* state.list(options)
-  for (const name of names) yield* state.list({ criteria: { name }, ...options })
-  for (const chunk of chunksOf(cidsOf(selection)))
-    yield (await Promise.all(chunk.map((cid) => state.get(cid)))).filter((pin) => pin !== undefined)
-}
-
-function* chunksOf<T>(items: Iterable<T>): Generator<readonly T[]> {
-  const chunk: T[] = []
-  for (const item of items) if (chunk.push(item) === BATCH_MAX) yield chunk.splice(0)
-  yield chunk
 }

@@ -14,31 +14,21 @@ import {
   pinMarks,
   rulesOf,
 } from '@cluster/interface'
-import { withLinkOf } from '@cluster/peer-kit'
+import { accountRows, type Step, withLinkOf } from '@cluster/peer-kit'
 import { CidSet } from '@cluster/pinset'
 import { formerPins } from '@cluster/replica'
 import type { BulkDeps } from '../deps.ts'
-import { PHASES, type Plan, type Step } from './plan.ts'
-
-const lineOf = ({ account }: Step) => (account?.line && 'request' in account.line ? account.line : undefined)
+import { PHASES, type Plan } from './plan.ts'
 
 /** Whether a step would add a share, a site or a takedown. */
 export const addsLink = (step: Step): boolean =>
-  step.change === 'add' &&
-  (pinMarks(lineOf(step)?.request ?? step.pin).published !== undefined || rulesOf(step.pin).managed !== undefined)
+  step.change === 'add' && (pinMarks(step.pin).published !== undefined || rulesOf(step.pin).managed !== undefined)
 
 function withoutLink(step: Step): Step {
-  const { pin, account } = step
+  const { pin } = step
   const { managed } = rulesOf(pin)
   if (managed) return { change: 'keep', pin, what: managed.what, keepsLink: true }
-  const line = lineOf(step)
-  return line === undefined
-    ? { ...step, pin: withLinkOf(undefined, pin), keepsLink: true }
-    : {
-        ...step,
-        account: { ...account, line: { ...line, request: withLinkOf(undefined, line.request) } },
-        keepsLink: true,
-      }
+  return { ...step, pin: withLinkOf(undefined, pin), keepsLink: true }
 }
 
 export interface LinkSource {
@@ -86,8 +76,7 @@ async function cidsInHistory(deps: BulkDeps, { signal }: AbortOptions): Promise<
   const cids = new CidSet()
   for await (const entries of formerPins(deps, options))
     for (const { pin } of entries) if (showsUse(pin)) cids.add(pin.cid)
-  const rows = deps.consensus.accountLog?.rows
-  for await (const chunk of rows ? scanHistory(rows, {}, options) : [])
+  for await (const chunk of scanHistory(accountRows(deps.consensus), {}, options))
     for (const { former } of chunk) if (former.request !== undefined) cids.add(former.request.cid)
   return cids
 }

@@ -1,50 +1,8 @@
 import { deserialize, serialize } from 'node:v8'
-import type { BackupLine, Command } from '@cluster/accounts'
-import {
-  type AbortOptions,
-  type CidText,
-  ClusterError,
-  errorText,
-  kindOf,
-  type Pin,
-  type PinEdit,
-  PinType,
-} from '@cluster/interface'
+import { type AbortOptions, ClusterError, errorText, kindOf, type Pin, PinType } from '@cluster/interface'
+import type { Step } from '@cluster/peer-kit'
 import { isPart, LevelBatch } from '@cluster/pinset'
 import type { HistoryStores, TemporaryStore } from '@cluster/replica'
-
-export interface Step {
-  readonly change: 'add' | 'change' | 'keep' | 'remove'
-  readonly pin: Pin
-  readonly what: string
-  /**
-   * True for a client's pin or unpin, which has not been compared with the pinset yet. Otherwise a pin is being
-   * restored, and keeps its timestamp and allocations.
-   */
-  readonly isRequest?: boolean
-  /** Skips the addition if a client has written the same pin, account or request since the plan was made. */
-  readonly ifMissing?: boolean
-  /** For a client's unpin: the one request of the client to remove. */
-  readonly requestId?: string | undefined
-  /** Changes these options of the pin, as it is when the step is committed. */
-  readonly edit?: PinEdit
-  /** For an undo: the pin is back already, so it is reported only if its content is not. */
-  readonly isRestored?: true
-  readonly keepsLink?: true
-  readonly linkNote?: string
-  /** Why the client's line is invalid. */
-  readonly error?: string | undefined
-  /** Set for an account, a token or a request. `pin` then only has the CID and name to report. */
-  readonly account?: {
-    readonly key?: string
-    readonly phase?: 'accounts' | 'tokens'
-    /** What to restore, or else which request to remove or keep. */
-    readonly line?: BackupLine
-    readonly request?: { readonly account: string; readonly id: string }
-    /** Takes the place of `line` if only a part of the record may change. */
-    readonly command?: Command
-  }
-}
 
 /**
  * The phases of a plan, in execution order. The root of sharded content is pinned after its `parts` (shards and cluster
@@ -80,19 +38,32 @@ export function weightOf({ name, metadata, origins }: Pin): number {
   return weight
 }
 
-function phaseOf({ change, pin, account }: Step): Phase {
+export function* chunksOf<T>(items: Iterable<T>): Generator<readonly T[]> {
+  const chunk: T[] = []
+  for (const item of items) if (chunk.push(item) === BATCH_MAX) yield chunk.splice(0)
+  yield chunk
+}
+
+function phaseOf({ change, pin, record }: Step): Phase {
   if (change === 'keep') return 'kept'
   if (change === 'remove') return pin.type === PinType.meta ? 'sharded removals' : 'removals'
-  if (account !== undefined) return account.phase ?? 'requests'
+  if (record !== undefined) return record.phase
+  if (pin.request !== undefined) return 'requests'
   if (kindOf(pin) === 'site') return 'sites'
   return isPart(pin) ? 'parts' : 'pins'
 }
 
 const prefixOf = (phase: Phase): number => PHASES.indexOf(phase)
-const keyOf = (phase: Phase, cid: CidText): Uint8Array => Buffer.from(`${prefixOf(phase)}${cid}`, 'latin1')
+
+function keyOf(step: Step): Uint8Array {
+  const { cid, name, request } = step.pin
+  // An account or a token has no CID.
+  const identity = request === undefined ? cid || name : (request.order ?? `${request.account} ${request.id}`)
+  return Buffer.from(`${prefixOf(phaseOf(step))}${identity}`, 'latin1')
+}
 
 /**
- * The steps of a bulk change, kept on disk because there may be millions. Within a phase, the last step added for a CID
+ * The steps of a bulk change, kept on disk because there may be millions. Within a phase, the last step added for a claim
  * wins.
  */
 export class Plan implements AsyncDisposable {
@@ -114,9 +85,7 @@ export class Plan implements AsyncDisposable {
 
   /** Throws DISK_FAILED, and what `beforeWrite` throws. */
   async add(steps: readonly Step[]): Promise<void> {
-    const rows = steps.map(
-      (step) => [keyOf(phaseOf(step), step.account?.key ?? step.pin.cid), serialize(step)] as const,
-    )
+    const rows = steps.map((step) => [keyOf(step), serialize(step)] as const)
     this.#beforeWrite(rows.reduce((sum, [, value]) => sum + value.length, 0))
     try {
       const batch = new LevelBatch(this.#store.level)

@@ -1,15 +1,9 @@
-import { isClusterError, type PeerId, type Pin, PinType, type WriteOptions } from '@cluster/interface'
+import { type PeerId, type Pin, PinType, type WriteOptions } from '@cluster/interface'
+import { orWithOneReplica } from '@cluster/peer-kit'
 import { isPart, needsOf, withNeeds } from '@cluster/pinset'
 import type { WriteDeps } from '../deps.ts'
 import { type PlanOptions, planPin } from '../pin.ts'
 import { changePart } from '../shards/part-changes.ts'
-
-/** A restore of a pin or a request does not fail while one peer is available: it plans again with a minimum of 1. */
-export const orWithOneReplica = <T>(min: number, plan: (min: number) => Promise<T>): Promise<T> =>
-  plan(min).catch((err: unknown) => {
-    if (!isClusterError(err, 'NOT_ENOUGH_PEERS') || min <= 1) throw err
-    return plan(1)
-  })
 
 /**
  * Returns a former pin with its original timestamp, on its original peers if they are still members. If too few peers

@@ -11,25 +11,16 @@ import {
   type RestoreOptions,
   rulesOf,
 } from '@cluster/interface'
-import { ownPins } from '@cluster/peer-kit'
-import {
-  backupText,
-  type Difference,
-  decodePinRecord,
-  differencesOf,
-  isPart,
-  needsOf,
-  pinsOfBackup,
-  withNeeds,
-} from '@cluster/pinset'
+import { type Administrator, type Claim, type ClaimStore, ownPins, type Step, stepOf } from '@cluster/peer-kit'
+import { backupText, decodePinRecord, differencesOf, isPart, needsOf, pinsOfBackup, withNeeds } from '@cluster/pinset'
 import { spoolGuard } from '@cluster/replica'
 import type { BulkDeps } from '../deps.ts'
-import type { AccountRestore } from './account-steps.ts'
 import { applyBulkChange } from './apply.ts'
-import { asRestored, stepsKeepingLinks, stepsToRestore } from './former-pin.ts'
+import { asRestored, stepsKeepingLinks, stepsToRestore } from './former-claim.ts'
 import { addsLink, planLinks, showsUse } from './lost-links.ts'
-import { pinMerger } from './merge.ts'
-import { Plan, type Step } from './plan.ts'
+import { mergerOf } from './merge.ts'
+import { PlainPins } from './plain-pins.ts'
+import { Plan } from './plan.ts'
 
 /** Streams a backup of the pinset. The backup includes every write that was acknowledged before this call. */
 export async function* backupOf(deps: BulkDeps, options: AbortOptions = {}): AsyncGenerator<string> {
@@ -48,18 +39,18 @@ export async function* backupOf(deps: BulkDeps, options: AbortOptions = {}): Asy
 /** Restores the pinset from a backup, or merges the backup into it, and reports each difference. */
 export function restorePins(
   deps: BulkDeps,
+  caller: Administrator,
   backup: AsyncIterable<Uint8Array>,
   options: RestoreOptions & ChangeOptions = {},
-  accounts: AccountRestore,
 ): AsyncGenerator<readonly RestoredPin[]> {
   return applyBulkChange(
     deps,
+    caller,
     {
       command: options.merges ? 'merge' : 'restore',
       // A merge skips the shards that this cluster has removed, but a new root may share them.
       mayLackShards: options.merges === true,
-      plan: (plan) => planRestore(deps, { backup, accounts }, plan, options),
-      accounts: accounts.steps,
+      plan: (plan) => planRestore(deps, { backup, caller }, plan, options),
     },
     options,
   )
@@ -67,7 +58,7 @@ export function restorePins(
 
 async function planRestore(
   deps: BulkDeps,
-  { backup, accounts }: { backup: AsyncIterable<Uint8Array>; accounts: AccountRestore },
+  { backup, caller }: { backup: AsyncIterable<Uint8Array>; caller: Administrator },
   plan: Plan,
   options: RestoreOptions & AbortOptions,
 ): Promise<void> {
@@ -77,14 +68,23 @@ async function planRestore(
     await waiting.add(steps.filter(addsLink))
     await plan.add(steps.filter((step) => !addsLink(step)))
   }
-  await using planner = await accounts.begin({ add: sort }, options)
+  const plain = new PlainPins(deps)
+  const { requests, records } = caller
+  await using accounts = await records.beginRestore(options)
   await using removed = options.merges ? await deps.history.stores.temporary() : undefined
-  const merged = removed && (await pinMerger(deps, removed, options))
-  const add = async (steps: readonly Step[]) => sort(merged ? await merged(steps) : steps)
+  const merger = removed && (await mergerOf(deps, [plain, requests], removed, options))
+  const merged = async (store: ClaimStore, steps: readonly Step[]) => (merger ? merger(store, steps) : steps)
+  const add = async (steps: readonly Step[]) => sort(await merged(plain, steps))
+  const ofRequests = async (formers: readonly Claim[]) => {
+    const steps = formers.map(withFactors).map(async (wanted) => {
+      const stored = await requests.get(wanted, { followsRename: !options.merges })
+      return stepsOf(deps, { stored, wanted }, options)
+    })
+    return merged(requests, (await Promise.all(steps)).flat())
+  }
   const others = {
     parse: parseBackupLine,
-    take: (lines: readonly BackupLine[]) =>
-      planner.add(lines.map((line) => ('request' in line ? { ...line, request: withFactors(line.request) } : line))),
+    take: async (lines: readonly BackupLine[]) => sort(await accounts.stepsOf(lines, ofRequests)),
   }
   /** The CIDs of the meta pins in the backup. */
   const roots = new Set<CidText>()
@@ -114,7 +114,8 @@ async function planRestore(
   try {
     for await (const differences of differencesOf(stored(), wanted()))
       await add(differences.flatMap((difference) => stepsOf(deps, difference, options)))
-    if (view.accounts !== undefined && !options.merges) await planner.end(view.accounts.rows)
+    for await (const claims of view.accounts && !options.merges ? accounts.others(view.accounts.rows) : [])
+      await sort(claims.flatMap((stored) => stepsOf(deps, { stored }, options)))
   } finally {
     await view.close()
   }
@@ -133,27 +134,29 @@ async function planRestore(
 
 const isUnrooted = (pin: Pin): boolean => isPart(pin) && !needsOf(pin).isRooted
 
-function stepsOf({ clock }: BulkDeps, { stored, wanted }: Difference, options: RestoreOptions): readonly Step[] {
+function stepsOf(
+  { clock }: BulkDeps,
+  { stored, wanted }: { readonly stored?: Claim | undefined; readonly wanted?: Claim | undefined },
+  options: RestoreOptions,
+): readonly Step[] {
   if (wanted !== undefined) {
     if (isUnrooted(wanted)) return []
-    // `planLinks` decides about the link of a missing pin, and a merge changes no pin that exists.
+    // `planLinks` decides about the link of a missing claim, and a merge changes none that exists.
     if (stored === undefined || options.merges) return stepsToRestore(wanted, stored, clock)
-    return stepsKeepingLinks(wanted, stored, clock, (former) => asRestored(former, stored))
+    return stepsKeepingLinks(wanted, stored, clock, asRestored)
   }
   // Shards and cluster DAG nodes are removed together with their root.
   if (stored === undefined || isPart(stored) || options.merges) return []
   const { managed } = rulesOf(stored)
   if (managed) return [{ change: 'keep', pin: stored, what: managed.what }]
-  return [{ change: options.removesOthers ? 'remove' : 'keep', pin: stored, what: '' }]
+  return [stepOf(options.removesOthers ? 'remove' : 'keep', stored)]
 }
-
-type Factors = Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax'>
 
 /**
  * Returns a function that overrides a pin's replication factors. If only one factor is given, the other is adjusted to
  * keep min <= max. Pins with factor -1 are left unchanged, as in `state restore`.
  */
-function factorsOf({ replicationMin, replicationMax }: RestoreOptions): <T extends Factors>(pin: T) => T {
+function factorsOf({ replicationMin, replicationMax }: RestoreOptions): (pin: Claim) => Claim {
   const given = [replicationMin, replicationMax].filter((factor) => factor !== undefined)
   const isEverywhere = given.includes(-1)
   const isValid = isEverywhere ? given.every((factor) => factor === -1) : given.every((factor) => factor > 0)

@@ -1,6 +1,6 @@
 import { ADMIN_ACCOUNT, type Operations } from '@cluster/interface'
 import { purgeAll } from '@cluster/replica'
-import { ipfsPathOf } from '../../claims/index.ts'
+import { claimHandlers, ipfsPathOf, restorePins } from '../../claims/index.ts'
 import { contentHandlers } from '../../content/index.ts'
 import type { MembershipParts } from './membership.ts'
 import type { ServiceParts } from './services/services.ts'
@@ -8,7 +8,7 @@ import type { StorageParts } from './storage.ts'
 
 /** The objects whose methods are the handlers of operations. */
 export function featuresOf(parts: ServiceParts & Pick<MembershipParts, 'invitations'> & Pick<StorageParts, 'sender'>) {
-  const { placement, accounts, bulkDeps, undoDeps } = parts
+  const { placement, accounts, pinsDeps, undoDeps } = parts
   return [
     parts.peers,
     parts.invitations,
@@ -18,13 +18,15 @@ export function featuresOf(parts: ServiceParts & Pick<MembershipParts, 'invitati
     placement,
     placement.moveControl,
     accounts,
-    accounts.bulkHandlers,
-    accounts.historyView,
+    claimHandlers(pinsDeps, accounts.administrator),
+    {
+      restore: (backup, options) => restorePins(pinsDeps, accounts.administrator, backup, options),
+    } satisfies Partial<Operations>,
     { purge: (options) => purgeAll(undoDeps, options) } satisfies Partial<Operations>,
     contentHandlers({
       ...parts,
       upload: accounts.upload,
-      ipfsPathOf: (path, options) => ipfsPathOf(bulkDeps, ADMIN_ACCOUNT, path, options),
+      ipfsPathOf: (path, options) => ipfsPathOf(pinsDeps, ADMIN_ACCOUNT, path, options),
     }),
   ] as const
 }

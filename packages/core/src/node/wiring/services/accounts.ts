@@ -1,5 +1,6 @@
 import type { AccountServiceDeps } from '../../../accounts/deps.ts'
 import { AccountService } from '../../../accounts/index.ts'
+import { claimHandlers } from '../../../claims/index.ts'
 import type { MembershipParts } from '../membership.ts'
 import type { ServiceInputs } from './inputs.ts'
 
@@ -47,6 +48,7 @@ export function wireAccounts(
     pins,
     sites,
     following,
+    claims: (caller) => claimHandlers(deps, caller),
     whenReadable: (options) => gate.pass(options),
     remote,
     random,

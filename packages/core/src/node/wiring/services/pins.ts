@@ -1,10 +1,9 @@
-import type { BulkDeps } from '../../../claims/deps.ts'
 import { PinService, type PinsDeps } from '../../../claims/index.ts'
 import type { ServiceInputs } from './inputs.ts'
 
 export interface PinParts {
   readonly pins: PinService
-  readonly bulkDeps: BulkDeps
+  readonly pinsDeps: PinsDeps
 }
 
 export function wirePins(
@@ -16,7 +15,7 @@ export function wirePins(
   const { capacity } = inputs.capacity
   const { monitor, peerNames, backupGuard } = inputs.membership
   const { gatedTracker, reader, watchedIpfs } = inputs.storage
-  const pins = new PinService({
+  const deps: PinsDeps = {
     backupGuard,
     self,
     state: gatedPinset,
@@ -40,28 +39,6 @@ export function wirePins(
     clock,
     steadyClock,
     logger,
-  })
-  const bulkDeps: BulkDeps = {
-    backupGuard,
-    self,
-    state: gatedPinset,
-    ipfs: watchedIpfs,
-    tracker: gatedTracker,
-    view,
-    settings,
-    policy,
-    consensus,
-    peerSet,
-    history,
-    capacity,
-    peerNames,
-    reader,
-    replicas: inputs.replication.replicas,
-    placement,
-    remote,
-    clock,
-    steadyClock,
-    logger,
   }
-  return { pins, bulkDeps }
+  return { pins: new PinService(deps), pinsDeps: deps }
 }

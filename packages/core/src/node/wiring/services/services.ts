@@ -27,10 +27,10 @@ export function wireServices(inputs: ServiceInputs): ServiceParts {
   const placement = wirePlacement(inputs, members.peers)
   const following = { isInUse: false, failures: [] }
   const status = wireStatus(inputs, { monitoring: members.monitoring, placement, following })
-  const { pins, bulkDeps } = wirePins(inputs, { placement, status })
+  const { pins, pinsDeps } = wirePins(inputs, { placement, status })
   const content = wireContent(inputs, { pins, placement })
   const publishing = wirePublishing(inputs, content.addDeps)
   const accounts = wireAccounts(inputs, { placement, status, pins, sites: { of: publishing.sitesOf }, following })
   const collection = wireCollection(inputs, pins)
-  return { ...members, ...history, placement, status, pins, bulkDeps, publishing, accounts, ...content, ...collection }
+  return { ...members, ...history, placement, status, pins, pinsDeps, publishing, accounts, ...content, ...collection }
 }

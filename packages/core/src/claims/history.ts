@@ -1,6 +1,7 @@
 /** The history as users see it. Former pins and former requests are stored apart, and are listed together here. */
 
-import { differingOptions, type Former, isListed, scanHistory, targetOf } from '@cluster/accounts'
+import { type Former, isListed, scanHistory, Tables, targetOf } from '@cluster/accounts'
+import type { Operations } from '@cluster/interface'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
@@ -14,15 +15,24 @@ import {
   pinOf,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import { type Operation, ownPin, ownPins, parseOperation, withLinkOf } from '@cluster/peer-kit'
-import { differingKeys, isPart, keyOfRecord } from '@cluster/pinset'
+import {
+  accountRows,
+  type Caller,
+  type Claim,
+  changedOptions,
+  claimOf,
+  type Operation,
+  ownPin,
+  ownPins,
+  parseOperation,
+  pinOfRequest,
+  withLinkOf,
+} from '@cluster/peer-kit'
+import { isPart, keyOfRecord } from '@cluster/pinset'
 import { completeHistory, formerPin, isStartedBy, type StoredEntry } from '@cluster/replica'
 import { yieldToEventLoop } from '@cluster/runtime'
-import { asUndone } from '../claims/index.ts'
-import type { AccountDeps } from './deps.ts'
-import { pinOfRequest } from './shapes.ts'
-import { requestToWrite } from './steps.ts'
-import type { AccountRequests } from './view/requests.ts'
+import { asUndone } from './bulk/former-claim.ts'
+import type { BulkDeps } from './deps.ts'
 
 const OPERATIONS_LIMIT = 100
 const NAMES_MAX = 3
@@ -44,73 +54,69 @@ type Filter = HistoryFilter & AbortOptions
 /** Yields the changes that one caller may see, newest first. It applies at least the filter's `operation`. */
 type Source = (filter: Filter) => AsyncIterable<readonly Change[]>
 
-/** The history of administrators: all changes of the pinset and of their versions, and what they did to accounts. */
-export const adminHistory = (deps: AccountDeps): HistoryView => new HistoryView((filter) => allChanges(deps, filter))
+/** Administrators see all changes of the pinset and of their versions, and what they did to accounts. */
+export const changesOf =
+  (deps: BulkDeps, { account }: Caller): Source =>
+  (filter) =>
+    account === undefined ? allChanges(deps, filter) : ownChanges(deps, account, filter)
 
-/** The history of one account. It does not name users, who may be administrators. */
-export const accountHistory = (requests: AccountRequests): HistoryView =>
-  new HistoryView(async function* ({ operation, cid: _, name: __, ...options }) {
-    const { deps, name: account } = requests
-    await requests.ready(options)
-    await deps.policy.catchUp(options)
-    const { createdAt } = deps.store.account(account)
-    for await (const chunk of scanHistory(deps.store.rows, { account, operation }, options))
-      yield chunk
-        .flatMap(({ former }) => (former.request && former.generation === createdAt ? ofFormer(deps, former) : []))
-        .map((change) => ({ ...change, operation: { ...change.operation, user: '' }, ...NO_DEADLINE }))
-  })
+/** The history of one account does not name users, who may be administrators. */
+async function* ownChanges(deps: BulkDeps, account: string, { operation, cid: _, name: __, ...options }: Filter) {
+  await deps.policy.catchUp(options)
+  const createdAt = account === ADMIN_ACCOUNT ? 0 : tablesOf(deps).account(account)?.createdAt
+  for await (const chunk of scanHistory(accountRows(deps.consensus), { account, operation }, options))
+    yield chunk
+      .flatMap(({ former }) => (former.request && former.generation === createdAt ? ofFormer(deps, former) : []))
+      .map((change) => ({ ...change, operation: { ...change.operation, user: '' }, ...NO_DEADLINE }))
+}
 
-export class HistoryView {
-  readonly #source: Source
+const tablesOf = ({ consensus }: BulkDeps): Tables => new Tables(accountRows(consensus))
 
-  constructor(source: Source) {
-    this.#source = source
-  }
-
-  async *history(filter: Filter = {}): AsyncGenerator<readonly HistoryEntry[]> {
-    const { cid, name } = filter
-    for await (const chunk of this.#source(filter)) {
-      const found: HistoryEntry[] = []
-      for (const each of chunk) {
-        const { change, pin } = each
-        const matches = (cid ?? pin.cid) === pin.cid && (name ?? pin.name) === pin.name
-        if (matches && change !== 'account' && !isTemporary(each))
-          found.push({ ...infoOf(each), ...stateOf(await isUndone(each)), change, pin })
-      }
-      if (found.length > 0) yield found
+export async function* historyEntries(source: Source, filter: Filter = {}): AsyncGenerator<readonly HistoryEntry[]> {
+  const { cid, name } = filter
+  for await (const chunk of source(filter)) {
+    const found: HistoryEntry[] = []
+    for (const each of chunk) {
+      const { change, pin } = each
+      const matches = (cid ?? pin.cid) === pin.cid && (name ?? pin.name) === pin.name
+      if (matches && change !== 'account' && !isTemporary(each))
+        found.push({ ...infoOf(each), ...stateOf(await isUndone(each)), change, pin })
     }
+    if (found.length > 0) yield found
   }
+}
 
-  async operations({
-    limit = OPERATIONS_LIMIT,
-    search,
-    ...options
-  }: { readonly limit?: number | undefined; readonly search?: string | undefined } & AbortOptions = {}): Promise<
-    readonly OperationSummary[]
-  > {
-    const wanted = search ? await this.#search(search, limit, options) : undefined
-    const found = new Map<string, OperationSummary>()
-    const undone = new Map<string, boolean>()
-    for await (const chunk of this.#source(options))
-      for (const change of chunk) {
-        const { id, hasGrace } = change.operation
-        if (wanted?.has(id) === false || (!found.has(id) && found.size >= limit) || isTemporary(change)) continue
-        // An interrupted bulk removal may have unpinned only shards. It must be listed, so that it can be undone.
-        if (hasGrace || !isPart(change.pin)) found.set(id, withChange(found.get(id), change))
-        if (!isPart(change.pin) && undone.get(id) !== false) undone.set(id, await isUndone(change))
-      }
-    return Array.from(found, ([id, summary]) => ({ ...summary, ...stateOf(undone.get(id)) }))
-  }
+export async function operationSummaries(
+  source: Source,
+  { limit = OPERATIONS_LIMIT, search, ...options }: Parameters<Operations['operations']>[0] = {},
+): Promise<readonly OperationSummary[]> {
+  const wanted = search ? await searchOperations(source, search, limit, options) : undefined
+  const found = new Map<string, OperationSummary>()
+  const undone = new Map<string, boolean>()
+  for await (const chunk of source(options))
+    for (const change of chunk) {
+      const { id, hasGrace } = change.operation
+      if (wanted?.has(id) === false || (!found.has(id) && found.size >= limit) || isTemporary(change)) continue
+      // An interrupted bulk removal may have unpinned only shards. It must be listed, so that it can be undone.
+      if (hasGrace || !isPart(change.pin)) found.set(id, withChange(found.get(id), change))
+      if (!isPart(change.pin) && undone.get(id) !== false) undone.set(id, await isUndone(change))
+    }
+  return Array.from(found, ([id, summary]) => ({ ...summary, ...stateOf(undone.get(id)) }))
+}
 
-  /** A summary also counts the pins that do not match, so the operations are selected in a pass of their own. */
-  async #search(text: string, limit: number, options: AbortOptions): Promise<ReadonlySet<string>> {
-    const part = text.toLowerCase()
-    const ids = new Set<string>()
-    for await (const entries of this.history(options))
-      for (const { pin, operation } of entries)
-        if ((pin.cid === text || pin.name.toLowerCase().includes(part)) && ids.add(operation).size >= limit) return ids
-    return ids
-  }
+/** A summary also counts the pins that do not match, so the operations are selected in a pass of their own. */
+async function searchOperations(
+  source: Source,
+  text: string,
+  limit: number,
+  options: AbortOptions,
+): Promise<ReadonlySet<string>> {
+  const part = text.toLowerCase()
+  const ids = new Set<string>()
+  for await (const entries of historyEntries(source, options))
+    for (const { pin, operation } of entries)
+      if ((pin.cid === text || pin.name.toLowerCase().includes(part)) && ids.add(operation).size >= limit) return ids
+  return ids
 }
 
 /** The pin that protects an upload until it is a version. It is listed if a user's bulk change has removed it. */
@@ -146,7 +152,7 @@ function withChange(later: OperationSummary | undefined, earlier: Change): Opera
 }
 
 /** Merges the two histories by log index, since the clocks of the peers may contradict the order of the changes. */
-async function* allChanges(deps: AccountDeps, filter: Filter): AsyncGenerator<readonly Change[]> {
+async function* allChanges(deps: BulkDeps, filter: Filter): AsyncGenerator<readonly Change[]> {
   const { cid, operation, name: _, ...options } = filter
   await completeHistory(deps, options)
   const requests = await adminsEntries(deps, operation, options)
@@ -157,7 +163,7 @@ async function* allChanges(deps: AccountDeps, filter: Filter): AsyncGenerator<re
   async function* takeRequestsAfter(index: number): AsyncGenerator<readonly Change[]> {
     for (let last = requests.at(-1); last !== undefined && last.index > index; last = requests.at(-1)) {
       requests.pop()
-      if (chunk.push(...ofFormer(deps, deps.store.tables.former(last.owner, last.index))) < CHUNK) continue
+      if (chunk.push(...ofFormer(deps, tablesOf(deps).former(last.owner, last.index))) < CHUNK) continue
       yield chunk.splice(0)
       await yieldToEventLoop()
     }
@@ -174,9 +180,9 @@ async function* allChanges(deps: AccountDeps, filter: Filter): AsyncGenerator<re
 }
 
 /** The keys of the former requests that administrators see, oldest first. What an account does itself is left out. */
-async function adminsEntries({ store }: AccountDeps, operation: string | undefined, options: AbortOptions) {
+async function adminsEntries({ consensus }: BulkDeps, operation: string | undefined, options: AbortOptions) {
   const keys: { readonly owner: string; readonly index: number }[] = []
-  for await (const chunk of scanHistory(store.rows, { operation }, options))
+  for await (const chunk of scanHistory(accountRows(consensus), { operation }, options))
     for (const { owner, index, former } of chunk) {
       const { user = '', hasGrace = false } = parseOperation(former.operation) ?? {}
       // The user of an access token is `ACCOUNT:ID`, and the cluster's own changes have none.
@@ -186,17 +192,18 @@ async function adminsEntries({ store }: AccountDeps, operation: string | undefin
   return keys.sort((a, b) => a.index - b.index)
 }
 
+/** Whether an undo would leave the claim as it is now. */
+const isAsBefore = ({ clock }: BulkDeps, former: Claim, now: Claim | undefined): boolean =>
+  now !== undefined && changedOptions(now, asUndone(withLinkOf(now, former), now, clock)).length === 0
+
 /** An entry without an own pin only starts the grace period of a request, which has an entry of its own. */
-const ofEntry = (deps: AccountDeps, entry: StoredEntry): Change[] =>
+const ofEntry = (deps: BulkDeps, entry: StoredEntry): Change[] =>
   ownPins([formerPin(entry)]).map((pin) => ({
     ...changeOf(deps, entry, pin, pin.cid),
-    isUndone: () =>
-      ownPin(deps.state, pin.cid).then(
-        (now) => now !== undefined && differingKeys(now, withLinkOf(now, asUndone(pin, now, deps.clock))).length === 0,
-      ),
+    isUndone: async () => isAsBefore(deps, pin, await ownPin(deps.state, pin.cid)),
   }))
 
-function ofFormer(deps: AccountDeps, former: Former | undefined): Change[] {
+function ofFormer(deps: BulkDeps, former: Former | undefined): Change[] {
   const operation = former && parseOperation(former.operation)
   if (former === undefined || operation === undefined) return []
   if (former.request === undefined)
@@ -206,20 +213,20 @@ function ofFormer(deps: AccountDeps, former: Former | undefined): Change[] {
         change: 'account',
         pin: pinOf('', { name: `account ${former.account.name}` }),
         ...NO_DEADLINE,
-        isUndone: async () => former.change === 'unpin' && deps.store.find(former.account.name) !== undefined,
+        isUndone: async () => former.change === 'unpin' && tablesOf(deps).account(former.account.name) !== undefined,
       },
     ]
   const { change, request } = former
   const isUndone = async () => {
-    const now = deps.store.tables.request(request.account, request.id)
+    const now = tablesOf(deps).request(request.account, request.id)
     if (now?.status !== 'pinned' || !isListed(now)) return false
-    return change === 'unpin' || differingOptions(now, requestToWrite(deps, request, 'undo')).length === 0
+    return change === 'unpin' || isAsBefore(deps, claimOf(request), claimOf(now))
   }
   return [{ ...changeOf(deps, { operation, change }, pinOfRequest(request), targetOf(request).cid), isUndone }]
 }
 
 function changeOf(
-  { history }: AccountDeps,
+  { history }: BulkDeps,
   { operation, change }: Pick<StoredEntry, 'operation' | 'change'>,
   pin: Pin,
   held: CidText,
