@@ -121,17 +121,23 @@ function cyclesIn(graph: ReadonlyMap<string, readonly string[]>): string[] {
   return cycles
 }
 
-describe('the directories of core', () => {
-  const SRC = 'packages/core/src/'
-  const groupOf = (file: string): string => file.slice(SRC.length).split('/')[0] ?? ''
+/** The directories of a package in the order of the table in its README, and the imports from one into another. */
+function directoriesOf(name: string) {
+  const src = `packages/${name}/src/`
+  const groupOf = (file: string): string => file.slice(src.length).split('/')[0] ?? ''
   /** The group, or one of the two directories of `membership`. */
   const directoryOf = (file: string): string => /membership\/\w+/.exec(file)?.[0] ?? groupOf(file)
-  const files = sources.filter((file) => file.startsWith(SRC) && !/\.ts$|^testing$/.test(groupOf(file)))
+  const files = sources.filter((file) => file.startsWith(src) && !/\.ts$|^testing$/.test(groupOf(file)))
   const crossings = files
     .filter((file) => groupOf(file) !== 'node')
     .flatMap((file) => localImportsOf(file).map((target) => ({ file, target })))
     .filter(({ file, target }) => directoryOf(file) !== directoryOf(target))
-  const groups = [...read('packages/core/README.md').matchAll(/^\| `(\w+)\/` \|/gm)].map(([, name]) => name)
+  const groups = [...read(`packages/${name}/README.md`).matchAll(/^\| `(\w+)\/` \|/gm)].map(([, group]) => group)
+  return { src, groupOf, directoryOf, files, crossings, groups }
+}
+
+describe.each(['core', 'publishing', 'replica'])('the directories of %s', (name) => {
+  const { groupOf, files, crossings, groups } = directoriesOf(name)
 
   it('belong to the groups in the table in its README', () => {
     expect(new Set(files.map(groupOf))).toEqual(new Set(groups))
@@ -139,8 +145,13 @@ describe('the directories of core', () => {
 
   it('import only from their own group and those below it in that table', () => {
     const rank = (file: string) => groups.indexOf(groupOf(file))
-    expect(crossings.filter(({ file, target }) => rank(target) < rank(file))).toEqual([])
+    const isShared = (file: string) => /^(?!index\.ts).*\.ts$/.test(groupOf(file))
+    expect(crossings.filter(({ file, target }) => !isShared(target) && rank(target) < rank(file))).toEqual([])
   })
+})
+
+describe('the directories of core', () => {
+  const { src, groupOf, directoryOf, files, crossings } = directoriesOf('core')
 
   it('form no cycle within a group', () => {
     const imports = [...Map.groupBy(crossings, ({ file }) => directoryOf(file))]
@@ -150,7 +161,7 @@ describe('the directories of core', () => {
 
   it('use a capability only through its index.ts, except for the wiring in node', () => {
     const wrong = crossings.filter(({ target }) => {
-      const index = `${SRC}${directoryOf(target)}/index.ts`
+      const index = `${src}${directoryOf(target)}/index.ts`
       return sources.includes(index) && target !== index
     })
     expect(wrong).toEqual([])

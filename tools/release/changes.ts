@@ -24,6 +24,9 @@ const GROUPS: readonly (readonly [title: string, packages: readonly string[]])[]
     [
       'service',
       'core',
+      'publishing',
+      'replica',
+      'peer-kit',
       'consensus-raft',
       'consensus-crdt',
       'pinset',

@@ -3,12 +3,14 @@
  *
  * @example
  * ```ts
- * import { pinOf } from '@cluster/interface'
- * import { pinnedHere } from '@cluster/peer-kit'
+ * import { ipfsPortOf } from '@cluster/peer-kit/ipfs'
  *
- * const pin = { ...pinOf('bafkqabtimvwgy3yk'), replicationFactorMin: 1, replicationFactorMax: 1, allocations: ['a'] }
- * console.log(pinnedHere(pin, 'a')) // true
- * console.log(pinnedHere(pin, 'b')) // false
+ * // Of these connectors, only the members that tell their kind are shown.
+ * const embedded = ipfsPortOf({ isEmbedded: true })
+ * const kubo = ipfsPortOf({ ownerOf: async () => 'user' })
+ *
+ * console.log(embedded.stopsWithPeer(), kubo.stopsWithPeer()) // true false
+ * console.log(embedded.mayHaveUnnamedPins(), kubo.mayHaveUnnamedPins()) // false true
  * ```
  */
 

@@ -3,10 +3,16 @@
  *
  * @example
  * ```ts
- * import { usableBytesOf } from '@cluster/replica'
+ * import { pinOf } from '@cluster/interface'
+ * import { Ledger, MemoryLedger } from '@cluster/replica'
  *
- * const peers = [100n, 100n, 400n].map((freeBytes) => ({ state: 'active', isReachable: true, isFull: false, freeBytes }))
- * console.log(usableBytesOf(peers, { replicationFactorMin: 2, replicationFactorMax: 2 })) // 200n
+ * const [ours, theirs] = ['bafkqabtimvwgy3yk', 'bafkqaaa']
+ * const ledger = new Ledger(new MemoryLedger())
+ * await ledger.pinned(pinOf(ours))
+ *
+ * const ipfs = { ownerOf: async (cid) => (cid === ours ? 'cluster' : 'user') }
+ * console.log(await ledger.ownsPin(ipfs, ours, {})) // true
+ * console.log(await ledger.ownsPin(ipfs, theirs, {})) // false
  * ```
  */
 
