@@ -5,8 +5,8 @@ import { StatusLine } from './status-line.ts'
 
 export const WATCH_HELP = `The operation runs in the cluster, and this command only follows its progress: Ctrl-C and
 --timeout stop the command, not the operation. It is safe to run the command again to
-resume watching. Pins that cannot move are printed with the reason, and the command keeps
-waiting for them. The exit code is 0 only when the operation is complete.`
+resume watching. If the operation stalls, the command prints the cause and the fix, and
+keeps waiting. The exit code is 0 only when the operation is complete.`
 
 const RESUME = 'the operation may still be running: run the command again to watch it'
 

@@ -45,6 +45,19 @@ describe.each([
     expect(stderr.match(/no room|no source/g)).toEqual(['no room', 'no source'])
   })
 
+  it('prints the cause and the fix of a stall once, and does not repeat the reason of a stuck pin', async () => {
+    const paused = { ...WAITING, stall: { cause: 'moves are paused', fix: 'Resume.' }, waitingFor: 'moves are paused' }
+    const { stderr } = await watching(async function* () {
+      yield [paused, paused]
+      yield [{ ...WAITING, stuck: blocked('no room'), stall: { cause: 'no room', fix: 'Add a peer.' } }]
+      yield [DONE]
+    })
+    expect(stderr).toContain(
+      `stalled: moves are paused\nFix: Resume.\nstuck: 1 pin cannot move\n    - ${CID} | big: no room\nFix: Add a peer.\n`,
+    )
+    expect(stderr.match(/paused/g)).toHaveLength(1)
+  })
+
   it.each([[[]], [[WAITING]]])('fails if the stream ends before its final item (%#)', async (items) => {
     const { code, stderr } = await watching(async function* () {
       yield items

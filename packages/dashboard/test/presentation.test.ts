@@ -2,7 +2,7 @@ import { TrackerStatus } from '@cluster/interface'
 import { describe, expect, test } from 'vitest'
 import { ago, bytes, short, span } from '../src/format.ts'
 import { dashboardsOf } from '../src/page/dashboards.ts'
-import { drainText, planText, removalText } from '../src/page/drain-text.ts'
+import { drainText, planText, removalText, stallText } from '../src/page/drain-text.ts'
 import { linksOf } from '../src/page/links.ts'
 import { replicaStatusOf } from '../src/page/replica-status.ts'
 
@@ -51,6 +51,12 @@ describe('drain and removal messages', () => {
   test('are complete sentences even without a reason', () => {
     expect(planText(nothing)).toBe('No pins need to move.')
     expect(planText({ ...nothing, short: 1 })).toBe('No other peer can take 1 pin.')
+  })
+
+  test('give the cause of a stall once, with its fix', () => {
+    const stall = { cause: 'moves are paused', fix: 'Resume them.' }
+    expect(stallText(stall)).toBe('Stalled: moves are paused. Resume them.')
+    expect(removalText('b', { ...nothing, isRemoved: false, waitingFor: stall.cause, stall })).not.toContain('paused')
   })
 
   test('say what the operation is waiting for', () => {

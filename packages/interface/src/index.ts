@@ -59,6 +59,7 @@ export type {
 export type { AccountRemoval, FinalizedUpgrade } from './api/operations/accounts.ts'
 export type {
   GcProgress,
+  JobProgress,
   MoveCount,
   MoveProgress,
   Moves,
@@ -69,6 +70,7 @@ export type {
   PeerShare,
   Rebalance,
   RepoGc,
+  Stall,
   Verdict,
 } from './api/operations/admin.ts'
 export type { Share } from './api/operations/gateway.ts'

@@ -261,6 +261,8 @@ export const busyCluster = async (): Promise<BusyCluster> => {
           why: 'a <reason>',
           stuck: BLOCKED,
           waitingFor: 'a <quorum>',
+          completed: 1,
+          stall: { cause: 'a <quorum>', fix: 'Start a <peer>.' },
           progress: PROGRESS,
         },
       ]

@@ -3,8 +3,7 @@ import type { Rebalance as Progress } from '@cluster/interface'
 import { ROUTES } from '@cluster/interface/api'
 import { ClientError } from '../client-error.ts'
 import { countOf } from '../format/human.ts'
-import { pausedText, progressText, rebalanceText } from '../format/moves.ts'
-import { stuckText } from '../format/replicas.ts'
+import { jobLine, jobNotices, rebalanceText } from '../format/moves.ts'
 import { WATCH_HELP, watch } from '../watch.ts'
 import { BaseCommand } from './base-command.ts'
 
@@ -36,8 +35,8 @@ ${WATCH_HELP}`
     const isDryRun = flags['dry-run']
     const rate = flags.rate === undefined ? {} : { perSecond: flags.rate }
     const last = await watch<Progress>(client.rebalance({ isDryRun, ...rate }), {
-      line: ({ moved, left, progress }) => `${countOf(moved, 'pin')} moved, ${left} remaining${progressText(progress)}`,
-      notices: ({ stuck, progress }) => [stuckText(stuck), isDryRun ? '' : pausedText(progress)],
+      line: jobLine,
+      notices: (update) => (isDryRun ? [] : jobNotices(update)),
       isFinal: ({ left }) => isDryRun || left === 0,
     })
     out.value(last, ROUTES.rebalance.answer.codec, rebalanceText)

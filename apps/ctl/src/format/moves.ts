@@ -4,10 +4,11 @@ import {
   type MoveProgress,
   type Moves,
   type PeerDrain,
+  type PeerRemoval,
   type Rebalance,
 } from '@cluster/interface'
 import { countOf, humanBytes } from './human.ts'
-import { readingText } from './replicas.ts'
+import { readingText, stuckText } from './replicas.ts'
 
 const bytesText = (bytes: number): string => humanBytes(BigInt(Math.round(bytes)))
 const countText = ({ pins, bytes }: MoveCount): string => `${countOf(pins, 'pin')} (${bytesText(bytes)})`
@@ -26,15 +27,26 @@ const progressParts = ({ bytesLeft, bytesPerSecond, secondsLeft }: MoveProgress)
 export const progressText = (progress: MoveProgress | undefined): string =>
   progress === undefined ? '' : ` (${progressParts(progress).join(', ')})`
 
-/** The progress line of a drain or a removal. It must fit into 80 columns. */
-export function departureLine({
-  moved,
-  pending,
-  reading,
-  progress,
-}: Pick<PeerDrain, 'moved' | 'pending' | 'reading' | 'progress'>): string {
-  const waiting = progress === undefined ? ' for replicas on other peers' : progressText(progress)
-  return `${countOf(moved, 'pin')} reallocated, ${pending} still waiting${waiting}${reading ? `; ${readingText(reading)}` : ''}`
+/** An update of a drain, a removal or a rebalance. */
+type JobUpdate = PeerDrain | PeerRemoval | Rebalance
+
+/** It must fit into 80 columns. */
+export function jobLine(update: JobUpdate): string {
+  const { pending, reading } = 'left' in update ? { pending: update.left, reading: 0 } : update
+  const counts = `${countOf(update.completed ?? update.moved, 'pin')} moved, ${pending} remaining`
+  return `${counts}${progressText(update.progress)}${reading ? `; ${readingText(reading)}` : ''}`
+}
+
+/** What holds a job up, and what to do about it. */
+export function jobNotices(update: JobUpdate): readonly string[] {
+  const { stuck, stall, progress } = update
+  if (stall !== undefined) {
+    const isListed = stuck?.examples[0]?.why === stall.cause
+    return [stuckText(stuck), `${isListed ? '' : `stalled: ${stall.cause}\n`}Fix: ${stall.fix}`]
+  }
+  // Peers of release 1.3.0 send no `stall`.
+  const waitingFor = 'waitingFor' in update && update.waitingFor
+  return [stuckText(stuck), pausedText(progress), waitingFor ? `waiting for: ${waitingFor}` : '']
 }
 
 export const movesText = (moves: Moves): string =>

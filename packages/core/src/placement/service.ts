@@ -25,15 +25,15 @@ import {
   withPlacement,
 } from './allocation.ts'
 import type { PlacementDeps } from './deps.ts'
-import { type DrainOptions, drainPeer } from './drain.ts'
 import { keptOnlyBy } from './kept-content.ts'
-import { MoveControl } from './moves.ts'
+import { MoveControl } from './moves/control.ts'
+import { retire } from './moves/dead-peer.ts'
+import { type DrainOptions, drainPeer } from './moves/drain.ts'
+import { type RebalanceOptions, rebalance } from './moves/rebalance.ts'
+import { leaveOrStay, removePeer } from './moves/removal.ts'
 import { checkPeer } from './peer-check.ts'
-import { type RebalanceOptions, rebalance } from './rebalance.ts'
 import { Reconciler } from './reconciler/reconciler.ts'
 import { evictLostPeers } from './recover.ts'
-import { leaveOrStay, removalOf, removePeer } from './removal.ts'
-import { retire } from './retirement.ts'
 import { Versions } from './versions.ts'
 
 /** A drain or removal only warns about orphans, which must not hold it up. `peers check --wipe` waits longer. */
@@ -138,7 +138,7 @@ export class Placement {
     assertWritable(this.#deps)
     logPeerRequest(this.#deps, 'remove', peer, options)
     const progress = this.#deps.policy.changesMembers
-      ? removalOf(this.#deps, this.reconciler, peer, options)
+      ? removePeer(this.#deps, this.reconciler, peer, options)
       : retire(this.#deps, peer, options)
     yield* this.#withKeptForUndo(peer, progress, options)
   }
@@ -167,9 +167,9 @@ export class Placement {
   }
 
   /** Removes a peer on behalf of another member. Unlike `peerRemove`, this is allowed in follower mode. */
-  removeFor(peer: PeerId, options: ChangeOptions): Promise<void> {
+  async removeFor(peer: PeerId, options: ChangeOptions): Promise<void> {
     logPeerRequest(this.#deps, 'remove', peer, options)
-    return removePeer(this.#deps, this.reconciler, peer, options)
+    for await (const _ of removePeer(this.#deps, this.reconciler, peer, { ...options, isLenient: true }));
   }
 
   /** Leaves the cluster once other peers hold this peer's pins. If the signal aborts first, the peer stays a member. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Estimator } from '../../src/placement/estimator.ts'
+import { Estimator } from '../../src/placement/moves/estimator.ts'
 
 /** The estimate after these samples of the bytes left, each with its time in seconds. */
 function after(samples: readonly (readonly [number, number])[], last: { isPaused?: boolean; limit?: number } = {}) {

@@ -112,7 +112,12 @@ describe('a drain', () => {
     const { deps } = world.first
     using survey = await world.run(deps.replicas.survey())
     const departure = await assessDeparture({ ...deps, versions: deps.placement.versions }, survey, third, {})
-    expect(departure).toMatchObject({ uncovered: { count: 0 }, movable: 1, arriving: 1, backlog: { bytes: MB } })
+    expect(departure).toMatchObject({
+      uncovered: { count: 0 },
+      movable: 1,
+      arriving: 1,
+      copies: { sample: { bytes: MB } },
+    })
   })
 
   it('reports the bytes and the time that are left', async () => {

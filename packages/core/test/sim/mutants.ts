@@ -27,7 +27,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 99,
     edits: [
       {
-        file: 'placement/drain.ts',
+        file: 'placement/moves/drain.ts',
         right: "await adminStates.set('drain', peer, NEVER_EXPIRES)",
         wrong:
           "if (adminStates.has('drain', peer) && first.movable === 0) return\nawait adminStates.set('drain', peer, NEVER_EXPIRES)",

@@ -1,4 +1,5 @@
-import type { PeerDrain, PeerRemoval } from '@cluster/interface'
+import { formatBytes, type MoveProgress, type PeerDrain, type PeerRemoval, type Stall } from '@cluster/interface'
+import { span } from '../format.ts'
 import { texts } from './texts.ts'
 
 const t = texts.drain
@@ -24,11 +25,20 @@ export const drainText = (name: string, { moved, pending, short, why }: PeerDrai
     short > 0 && t.short(short, why),
   )
 
-export const removalText = (name: string, { isRemoved, moved, pending, short, why, waitingFor }: PeerRemoval): string =>
+export const removalText = (
+  name: string,
+  { isRemoved, moved, pending, short, why, waitingFor, stall }: PeerRemoval,
+): string =>
   sentences(
     isRemoved && t.removed(name),
     t.moved(moved),
     pending > 0 && (isRemoved ? t.replicating(pending) : t.pending(pending)),
     short > 0 && t.short(short, why),
-    waitingFor && t.waitingFor(waitingFor),
+    // Peers of release 1.3.0 send no `stall`.
+    waitingFor && !stall && t.waitingFor(waitingFor),
   )
+
+export const copyText = ({ bytesLeft, secondsLeft }: MoveProgress): string =>
+  t.leftToCopy(formatBytes(bytesLeft), secondsLeft === undefined ? undefined : span(secondsLeft * 1_000))
+
+export const stallText = ({ cause, fix }: Stall): string => sentences(t.stalled(cause), fix)

@@ -1,7 +1,7 @@
-import type { BlockedPins, PeerDrain, PeerRemoval } from '@cluster/interface'
+import type { BlockedPins, JobProgress, PeerDrain, PeerRemoval } from '@cluster/interface'
 import { useEffect, useState } from 'preact/hooks'
 import { ActionButton, Dialog } from './controls.tsx'
-import { drainText, planText, removalText } from './drain-text.ts'
+import { copyText, drainText, planText, removalText, stallText } from './drain-text.ts'
 import { ErrorMessage } from './error-message.tsx'
 import { Message } from './message.tsx'
 import { notify } from './notices.tsx'
@@ -61,13 +61,26 @@ const Plan = ({ peer }: { peer: string }) => {
   )
 }
 
-export const Blocked = ({ pins, title }: { pins: BlockedPins | undefined; title: (n: number) => string }) =>
+const Blocked = ({ pins, title }: { pins: BlockedPins | undefined; title: (n: number) => string }) =>
   pins === undefined || pins.count === 0 ? null : (
     <div class="plan bad" role="status">
       <b>{title(pins.count)}</b>
       <PinExamples {...pins} />
     </div>
   )
+
+/** What a drain, a removal or a rebalance has left to copy, and what holds it up. */
+export const JobDetails = ({ update }: { update: JobProgress }) => (
+  <>
+    {update.progress && <p role="status">{copyText(update.progress)}</p>}
+    <Blocked pins={update.stuck} title={t.stuck} />
+    {update.stall && (
+      <p class="plan bad" role="status">
+        <Message text={stallText(update.stall)} />
+      </p>
+    )}
+  </>
+)
 
 /**
  * Warns about pins that may lose their last replica if the peer is removed before its pins are replicated elsewhere.
@@ -108,7 +121,7 @@ export const Drain = ({ peer, name, onClose }: PeerDialogProps) => {
           <Message text={drainText(name, progress, phase === 'done')} />
         </p>
       )}
-      <Blocked pins={progress?.stuck} title={t.stuck} />
+      {progress && <JobDetails update={progress} />}
       {phase === 'idle' && <Force text={t.forceDrain} isForced={isForced} onChange={setForced} />}
       <footer>
         <button type="button" class="button" onClick={onClose}>
@@ -149,7 +162,7 @@ export const Removal = ({ peer, name, isUnreachable, onClose }: PeerDialogProps 
       ) : (
         <Blocked pins={progress?.lastReplicas} title={t.lastReplicas} />
       )}
-      <Blocked pins={progress?.stuck} title={t.stuck} />
+      {progress && <JobDetails update={progress} />}
       {phase === 'idle' && !isRemoved && <Force text={t.force} isForced={isForced} onChange={setForced} />}
       <footer>
         <button type="button" class="button" onClick={onClose}>

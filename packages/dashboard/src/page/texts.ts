@@ -352,6 +352,8 @@ export const texts = {
     replicating: (n: number) => `${count(n, 'pin is', 'pins are')} still being replicated.`,
     short: (n: number, why: string) => `No other peer can take ${count(n, 'pin', 'pins')}. ${sentence(why)}`.trimEnd(),
     stuck: (n: number) => `${count(n, 'pin', 'pins')} cannot move for now. The cluster keeps retrying.`,
+    stalled: (cause: string) => sentence(`stalled: ${cause}`),
+    leftToCopy: (bytes: string, time?: string) => `${bytes} left to copy${time ? `, in ${time}` : ''}.`,
     waitingFor: (what: string) => sentence(`waiting for: ${what}`),
     lastReplicas: (n: number) => `${count(n, 'pin may lose its', 'pins may lose their')} last replica.`,
     noLastReplicas: 'No pin will lose its last replica.',

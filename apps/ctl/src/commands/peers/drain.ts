@@ -3,8 +3,8 @@ import type { PeerDrain } from '@cluster/interface'
 import { ROUTES } from '@cluster/interface/api'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
-import { departureLine, pausedText } from '../../format/moves.ts'
-import { keptForUndoText, stuckText } from '../../format/replicas.ts'
+import { jobLine, jobNotices } from '../../format/moves.ts'
+import { keptForUndoText } from '../../format/replicas.ts'
 import { PEER_HELP, peersArgument } from '../../peer-arguments.ts'
 import { type ProgressView, WATCH_HELP, watch } from '../../watch.ts'
 import { BaseCommand } from '../base-command.ts'
@@ -47,8 +47,8 @@ ${WATCH_HELP}`
 }
 
 const VIEW: ProgressView<PeerDrain> = {
-  line: departureLine,
-  notices: ({ stuck, keptForUndo, progress }) => [keptForUndoText(keptForUndo), stuckText(stuck), pausedText(progress)],
+  line: jobLine,
+  notices: (update) => [keptForUndoText(update.keptForUndo), ...jobNotices(update)],
   isFinal: ({ pending }) => pending === 0,
 }
 

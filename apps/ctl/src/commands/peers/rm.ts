@@ -3,8 +3,8 @@ import type { PeerId, PeerRemoval } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
-import { departureLine, pausedText } from '../../format/moves.ts'
-import { keptForUndoText, lastReplicasText, stuckText } from '../../format/replicas.ts'
+import { jobLine, jobNotices } from '../../format/moves.ts'
+import { keptForUndoText, lastReplicasText } from '../../format/replicas.ts'
 import { PEER_HELP, peersArgument } from '../../peer-arguments.ts'
 import { isUnknownRoute } from '../../unknown-route.ts'
 import { type ProgressView, WATCH_HELP, watch } from '../../watch.ts'
@@ -53,13 +53,14 @@ const FORCE_ADVICE =
   'to remove the peer anyway, run the command again with --force. The pins that cannot move will then lose their replica on that peer'
 
 const VIEW: ProgressView<PeerRemoval> = {
-  line: departureLine,
-  notices: ({ lastReplicas, keptForUndo, stuck, waitingFor, progress }) => [
-    lastReplicasText(lastReplicas),
-    keptForUndoText(keptForUndo),
-    // Only a removal that does not wait for new replicas reports `lastReplicas`, and nothing holds that one up.
-    ...(lastReplicas === undefined ? [stuckText(stuck), stuck?.count ? FORCE_ADVICE : '', pausedText(progress)] : []),
-    waitingFor ? `waiting for: ${waitingFor}` : '',
+  line: jobLine,
+  notices: (update) => [
+    lastReplicasText(update.lastReplicas),
+    keptForUndoText(update.keptForUndo),
+    // Only a removal that does not wait for new replicas reports `lastReplicas`, and no pin holds that one up.
+    ...(update.lastReplicas === undefined
+      ? [...jobNotices(update), update.stuck?.count ? FORCE_ADVICE : '']
+      : jobNotices({ ...update, stuck: undefined, progress: undefined })),
   ],
   isFinal: ({ isRemoved }) => isRemoved,
 }

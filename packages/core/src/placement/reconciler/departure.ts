@@ -5,14 +5,15 @@ import {
   isAllocatedTo,
   isEverywhere,
   type PeerId,
+  type Stall,
 } from '@cluster/interface'
 import { isCovered, type ReplicaGuard } from '../../holdings/guard.ts'
 import { isConfirmed, mayHold, type ObservedPin } from '../../holdings/observed.ts'
 import type { Survey } from '../../holdings/survey.ts'
 import type { MoveDeps } from '../deps.ts'
 import { PinTally } from './blocked-pins.ts'
-import { obstacleOf } from './obstacles.ts'
-import { fetchersOf, PendingCopies, type Sample } from './pending-copies.ts'
+import { allOf, obstacleOf } from './obstacles.ts'
+import { fetchersOf, PendingCopies } from './pending-copies.ts'
 import type { Plan } from './plan.ts'
 import { Planner } from './planner.ts'
 import { mayRetain, UnreportedContent } from './unreported.ts'
@@ -20,6 +21,8 @@ import { mayRetain, UnreportedContent } from './unreported.ts'
 /** Maximum number of pins examined individually, to recheck their replicas. */
 export const EXAMINED_MAX = 1_000
 const SOURCES_SHOWN = 16
+const NO_PEER_FIX =
+  'Add a peer, or let another one take the pins: start it, give it more space, or undo its drain. Or lower their replication factor.'
 
 export interface DepartureOptions extends AbortOptions {
   readonly isLenient?: boolean
@@ -42,8 +45,8 @@ export interface Departure {
   readonly movable: number
   /** The pins in `movable` that only wait for a replacement to finish fetching. */
   readonly arriving: number
-  /** The bytes that other peers still have to copy. */
-  readonly backlog: Sample
+  /** What other peers still have to copy. */
+  readonly copies: PendingCopies
   /** Pins with replication factor -1. */
   readonly everywhere: number
   /** Pins whose minimum replication factor exceeds the number of other peers. */
@@ -54,6 +57,8 @@ export interface Departure {
   readonly waiting: readonly CidText[]
   /** The pins in `uncovered` that cannot get enough replicas without an operator's intervention. */
   readonly stuck: BlockedPins
+  /** What holds up the first pin in `stuck`. */
+  readonly obstacle: Stall | undefined
   /**
    * Pins whose last replica may be on the departing peer: no peer that stays in the cluster has confirmed a replica.
    */
@@ -74,10 +79,11 @@ export async function assessDeparture(
   const counts = { allocated: 0, unplaced: 0, movable: 0, arriving: 0, everywhere: 0 }
   const [short, uncovered, stuck, last] = [new PinTally(), new PinTally(), new PinTally(), new PinTally()]
   const waiting: CidText[] = []
-  const backlog = new PendingCopies(deps)
+  const copies = new PendingCopies(deps)
+  let obstacle: Stall | undefined
 
   const countMove = (observed: ObservedPin, { move, shortage }: Plan, isAwaited: boolean) => {
-    if (isAwaited || move !== undefined) backlog.add(observed, move)
+    if (isAwaited || move !== undefined) copies.add(observed, move)
     if (!observed.pin.allocations.includes(peer)) return
     const isArriving = move === undefined && isAwaited && fetchersOf(observed).some((other) => other !== peer)
     counts.allocated++
@@ -102,8 +108,9 @@ export async function assessDeparture(
     if (!isAwaited || isCovered(cover)) return
     uncovered.add(pin, `other peers have confirmed ${cover.held} of ${cover.needed} replicas`)
     if (waiting.length < EXAMINED_MAX) waiting.push(pin.cid)
-    const obstacles = obstaclesOf(deps, survey, observed, { peer, plan, needed: cover.needed })
-    if (obstacles.length > 0) stuck.add(pin, obstacles.join('; '))
+    const found = obstaclesOf(deps, survey, observed, { peer, plan, needed: cover.needed })
+    if (found !== undefined) stuck.add(pin, found.cause)
+    obstacle ??= found
   }
   // With `readsAll`, the result decides whether the departing peer may be removed, so that peer is asked about every
   // pin that it might store. Without `readsAll`, the result only shows progress, so a few pins are enough.
@@ -111,11 +118,12 @@ export async function assessDeparture(
   const unreported = new UnreportedContent(deps, survey.reports.get(peer), max)
   for await (const chunk of readsAll ? survey.all() : survey.exceptions()) {
     for (const observed of await unreported.mark(chunk, options)) assess(observed)
-    await backlog.flush(options)
+    await copies.flush(options)
   }
   return {
     ...counts,
-    backlog: backlog.sample,
+    copies,
+    obstacle,
     short: short.result,
     uncovered: uncovered.result,
     waiting,
@@ -143,18 +151,26 @@ function obstaclesOf(
   survey: Survey,
   observed: ObservedPin,
   { peer, plan: { move, shortage }, needed }: { peer: PeerId; plan: Plan; needed: number },
-): readonly string[] {
+): Stall | undefined {
   const guarantors = guard.guarantors(observed.pin, peer)
   const sharer = guarantors.find((other) => guard.sharesNode(other, peer))
   const stranger = observed.pin.allocations.find((other) => !guard.standsIn(other, peer))
-  return [
-    sharer && `${sharer} uses the same IPFS node, so it does not count as a separate replica`,
-    stranger && guarantors.length < needed && !move?.added.length
-      ? `${stranger} is not trusted, so its replica does not count`
-      : undefined,
-    move?.added.length ? undefined : obstacleOf(survey, observed, guarantors, needed),
-    shortage ?? (guarantors.length === 0 && isEverywhere(observed.pin) ? 'all other peers are draining' : undefined),
-  ].filter((why) => why !== undefined)
+  const isAdding = (move?.added.length ?? 0) > 0
+  const noPeer = shortage ?? (guarantors.length === 0 && isEverywhere(observed.pin) && 'all other peers are draining')
+  return allOf([
+    sharer !== undefined && {
+      cause: `${sharer} uses the same IPFS node, so it does not count as a separate replica`,
+      fix: 'Give each peer its own IPFS node.',
+    },
+    stranger !== undefined &&
+      guarantors.length < needed &&
+      !isAdding && {
+        cause: `${stranger} is not trusted, so its replica does not count`,
+        fix: 'Add a trusted peer.',
+      },
+    !isAdding && obstacleOf(survey, observed, guarantors, needed),
+    noPeer !== false && { cause: noPeer, fix: NO_PEER_FIX },
+  ])
 }
 
 export function isOnDisk(guard: ReplicaGuard, observed: ObservedPin, peer: PeerId): boolean {

@@ -1,17 +1,39 @@
-import { type AbortOptions, ClusterError, type PeerId, type PeerSet } from '@cluster/interface'
+import { type AbortOptions, ClusterError, type PeerId, type PeerSet, type Stall } from '@cluster/interface'
+import { CONDITIONS } from '@cluster/interface/health'
 import { confirmedOf, type ObservedPin, type ReplicaState } from '../../holdings/observed.ts'
 import type { Survey } from '../../holdings/survey.ts'
 import type { Connectivity, Link } from '../../membership/peers/index.ts'
 import type { PlacementDeps } from '../deps.ts'
 
-const OBSTACLES: Partial<Record<ReplicaState, string>> = {
-  'no-space': 'has no space for it',
-  'read-only': 'cannot write to its IPFS repository',
-  rejected: 'has an IPFS node that rejects it',
-  stalled: 'finds no source for it',
-  failed: 'has failed to pin it',
-  failing: 'keeps failing to pin it',
-  damaged: 'has a damaged replica',
+const EXPLAIN = 'Run `ipfs-cluster-ctl pin explain` on the pin.'
+const NO_SOURCE = 'Start a peer that has the content, add the content again, or unpin it.'
+
+/** Each cause follows the ID of a peer. */
+const OBSTACLES: Partial<Record<ReplicaState, Stall>> = {
+  'no-space': { cause: 'has no space for it', fix: 'Give that peer more space, or add a peer.' },
+  'read-only': { cause: 'cannot write to its IPFS repository', fix: CONDITIONS.ClusterIpfsReadOnly.fix },
+  rejected: { cause: 'has an IPFS node that rejects it', fix: EXPLAIN },
+  stalled: { cause: 'finds no source for it', fix: NO_SOURCE },
+  failed: { cause: 'has failed to pin it', fix: EXPLAIN },
+  failing: { cause: 'keeps failing to pin it', fix: EXPLAIN },
+  damaged: { cause: 'has a damaged replica', fix: EXPLAIN },
+}
+
+/** Several obstacles as one, or undefined if there are none. */
+export function allOf(obstacles: readonly (Stall | false | undefined)[]): Stall | undefined {
+  const found = obstacles.filter((obstacle) => obstacle !== undefined && obstacle !== false)
+  if (found.length === 0) return undefined
+  return { cause: found.map(({ cause }) => cause).join('; '), fix: [...new Set(found.map(({ fix }) => fix))].join(' ') }
+}
+
+/** The obstacle that a peer is while it or its IPFS node is down. */
+export function outageOf(reports: Survey['reports'], peer: PeerId): Stall | undefined {
+  const report = reports.get(peer)
+  if (report?.confirms) return undefined
+  return {
+    cause: `${peer} confirms no replicas: ${report?.error ?? 'it is offline'}`,
+    fix: 'Start that peer and its IPFS node. If it is lost for good, remove it with `ipfs-cluster-ctl peers rm`.',
+  }
 }
 
 /**
@@ -23,18 +45,16 @@ export function obstacleOf(
   observed: ObservedPin,
   peers: readonly PeerId[],
   needed: number,
-): string | undefined {
+): Stall | undefined {
   const hasSource = confirmedOf(observed) > 0
   const obstacles = peers.flatMap((peer) => {
-    const report = survey.reports.get(peer)
-    if (report?.confirms === false) return [`${peer} confirms no replicas: ${report.error}`]
     const state = observed.replicas.get(peer) ?? 'unknown'
     // On a slow link, a pin can wait long for its next block. If the source really is out of reach, the pin fails.
-    const obstacle = state === 'stalled' && hasSource ? undefined : OBSTACLES[state]
-    return obstacle === undefined ? [] : [`${peer} ${obstacle}`]
+    const own = state === 'stalled' && hasSource ? undefined : OBSTACLES[state]
+    return outageOf(survey.reports, peer) ?? (own ? { ...own, cause: `${peer} ${own.cause}` } : [])
   })
   if (obstacles.length === 0 || peers.length - obstacles.length >= needed) return undefined
-  return [...(hasSource ? [] : ['no peer has a confirmed replica']), ...obstacles].join('; ')
+  return allOf([!hasSource && { cause: 'no peer has a confirmed replica', fix: NO_SOURCE }, ...obstacles])
 }
 
 /** Probes the links among the other voters, which may depend on `peer` for as long as it is up. */

@@ -48,6 +48,8 @@ export interface Sample extends Throttle {
 export class PendingCopies {
   readonly copying: MoveCount = { pins: 0, bytes: 0 }
   readonly waiting: MoveCount = { pins: 0, bytes: 0 }
+  /** Whether any copy may be receiving blocks. */
+  isRunning = false
   readonly #deps: MoveDeps
   readonly #sizer: Sizer
   readonly #unsized: { pin: Pin; running: number; planned: number }[] = []
@@ -65,7 +67,9 @@ export class PendingCopies {
 
   /** Adds a pin with its planned move. The sums include it after the next `flush`. */
   add(observed: ObservedPin, move: Move | undefined): void {
-    const running = fetchersOf(observed).length
+    const fetchers = fetchersOf(observed)
+    this.isRunning ||= fetchers.some((peer) => observed.replicas.get(peer) !== 'stalled')
+    const running = fetchers.length
     const planned = move === undefined ? 0 : targetsOf(move).length
     if (running + planned > 0) this.#unsized.push({ pin: observed.pin, running, planned })
   }

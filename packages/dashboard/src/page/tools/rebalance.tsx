@@ -2,7 +2,7 @@ import type { ClusterOverview, Rebalance as Progress } from '@cluster/interface'
 import { peerNameIn } from '../../format.ts'
 import { Panel } from '../components.tsx'
 import { ActionButton } from '../controls.tsx'
-import { Blocked } from '../drain.tsx'
+import { JobDetails } from '../drain.tsx'
 import { longRunningClient, server } from '../server.ts'
 import { texts } from '../texts.ts'
 import { Job } from './job.ts'
@@ -58,7 +58,7 @@ export const Rebalance = ({ overview }: { overview: ClusterOverview }) => {
             part={progress && progress.moved / Math.max(1, progress.moved + progress.left)}
           />
         )}
-        <Blocked pins={progress?.stuck} title={texts.drain.stuck} />
+        {progress && state?.phase !== 'cancelled' && <JobDetails update={progress} />}
         {state?.phase !== 'cancelled' && <PeerResults results={shares} />}
         {/* Remaining moves may belong to a rebalance that was started elsewhere, so it can be stopped from the plan too. */}
         {(hasMoves || (job.isRunning && !isDryRun)) && (

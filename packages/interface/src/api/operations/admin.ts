@@ -21,6 +21,16 @@ const stuck = s.optional(
   blockedPins,
   'reallocated pins that cannot be fetched, because the new peers lack space or no node provides the content',
 )
+const stall = s.struct({ cause: s.string, fix: s.doc(s.string, 'what an operator can do about it') })
+export interface Stall extends s.Infer<typeof stall> {}
+const jobFields = {
+  completed: s.optional(s.count, 'pins whose move is complete; absent in the last update of a drain or removal'),
+  stuck,
+  progress,
+  stall: s.optional(stall, 'why the operation cannot finish by itself, or has made no progress for several seconds'),
+}
+/** What the updates of a drain, a removal and a rebalance have in common. */
+export interface JobProgress extends s.Struct<typeof jobFields> {}
 const keptForUndo = s.optional(
   blockedPins,
   'unpinned content that no other peer keeps for undo, and that does not move',
@@ -34,12 +44,11 @@ const peerRemoval = s.named('PeerRemoval', () =>
     pending: s.doc(s.count, 'pins that were reallocated, but are not pinned on the new peers yet'),
     short: s.doc(s.count, 'pins left below their minimum replication factor because no other peer is available'),
     why: s.string,
-    stuck,
     reading,
-    waitingFor: s.optional(s.string, 'what else the removal waits for, such as a quorum'),
+    waitingFor: s.optional(s.string, 'what the removal waits for, such as a quorum; `stall` adds the fix'),
     keptForUndo,
     wasMember: s.optional(s.boolean, 'false if the peer was not a member; absent otherwise'),
-    progress,
+    ...jobFields,
     lastReplicas: s.optional(
       blockedPins,
       'pins that only the removed peer holds. Present only if the removal is forced or that peer is unreachable',
@@ -61,8 +70,7 @@ const peerDrain = s.named('PeerDrain', () =>
     everywhere: s.doc(s.count, 'pins that do not move because they are replicated on all peers'),
     keptForUndo,
     reading,
-    stuck,
-    progress,
+    ...jobFields,
   }),
 )
 /** The progress of moving a peer's pins to other peers. The peer stays a member. */
@@ -119,8 +127,7 @@ const rebalanceProgress = s.named('Rebalance', () =>
     left: s.doc(s.count, 'pins still to be moved'),
     peers: s.list(peerShare),
     reverted: s.optional(s.count, 'pins that stay where they were, because the new peer could not store them'),
-    stuck,
-    progress,
+    ...jobFields,
   }),
 )
 /** The distribution of pins across peers, and the progress of rebalancing. */

@@ -1,5 +1,5 @@
 import type { MoveProgress } from '@cluster/interface'
-import type { Sample } from './reconciler/pending-copies.ts'
+import type { Sample } from '../reconciler/pending-copies.ts'
 
 /** The rate is the average over this time. It is long, because bytes count only when their pin is complete. */
 const WINDOW_MS = 300_000

@@ -1,12 +1,12 @@
 import { type AbortOptions, ClusterError, type Moves } from '@cluster/interface'
 import { assertWritable } from '@cluster/peer-kit'
 import { pause } from '@cluster/runtime'
-import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../membership/peers/index.ts'
-import type { PlacementDeps } from './deps.ts'
+import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../../membership/peers/index.ts'
+import type { PlacementDeps } from '../deps.ts'
+import { PendingCopies } from '../reconciler/pending-copies.ts'
+import { Planner } from '../reconciler/planner.ts'
+import { planRebalance } from '../reconciler/rebalancing.ts'
 import { Estimator, RATE_FROM_MS } from './estimator.ts'
-import { PendingCopies } from './reconciler/pending-copies.ts'
-import { Planner } from './reconciler/planner.ts'
-import { planRebalance } from './reconciler/rebalancing.ts'
 
 /** Reports, pauses and limits the background copying (docs/reference/peer-operations.md#moves). */
 export class MoveControl {
