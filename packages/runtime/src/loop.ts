@@ -131,7 +131,7 @@ export class Loop implements Startable {
     // The connector logs an unreachable IPFS node itself, and consensus may stop before this loop does.
     if (isClusterError(err, 'IPFS_UNREACHABLE') || isClusterError(err, 'STOPPED')) return
     if (WAITING.some((code) => isClusterError(err, code))) {
-      if (!this.#isWaiting) logger.info('a periodic task has to wait', { name, why: errorText(err) })
+      if (!this.#isWaiting) logger.warn('a periodic task has to wait', { name, why: errorText(err) })
       this.#isWaiting = true
       return
     }

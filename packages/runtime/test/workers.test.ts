@@ -46,7 +46,7 @@ it('counts the failures since the last success, but not the waits for a leader, 
   expect(workers.failures).toEqual([{ name: 'task', runs: 2, since, lastError: 'two' }])
   await clock.advance(1_000)
   expect(workers.failures).toEqual([])
-  expect(logger.lines.map(({ level }) => level)).toEqual(['error', 'info'])
+  expect(logger.lines.map(({ level }) => level)).toEqual(['error', 'warn'])
 })
 
 it('a stopwatch counts waits, but not a pause of the process', async () => {

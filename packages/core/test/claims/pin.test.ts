@@ -397,7 +397,8 @@ describe('background tasks', () => {
     for (let i = 0; i < 20; i++) await world.first.cluster.pin(pinOf(cidOf(`pin ${i}`), { expireAt: soon }))
     world.hasLeader = false
     await world.clock.advance(310_000)
-    expect(world.first.logger.lines.filter(({ level }) => level === 'error')).toHaveLength(1)
+    const problems = world.first.logger.lines.filter(({ level }) => level === 'error' || level === 'warn')
+    expect(problems).toMatchObject([{ level: 'warn', text: expect.stringContaining('a periodic task has to wait') }])
     world.hasLeader = true
     await world.clock.advance(300_000)
     expect(world.first.state.count).toBe(0)

@@ -11,7 +11,8 @@ beforeEach(async () => {
   world = await World.start(3)
   // The allocator ranks the peers C, B, A.
   for (const i of [1, 2]) world.peer(i).ipfs.repo = { repoSize: 0n, storageMax: 1000n ** BigInt(2 + i) }
-  await world.clock.advance(31_000)
+  // This ends between two counts of the replicas, whose answer of IPFS a report would reuse.
+  await world.clock.advance(32_000)
 })
 afterEach(() => world.stop())
 
