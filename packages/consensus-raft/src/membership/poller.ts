@@ -145,9 +145,9 @@ export class MembershipPoller {
 
   /** While there is no leader, asks the members for their log status, and logs advice if an operator must intervene. */
   watchQuorum(local: LocalPeer, own: () => LogStatus, signal: AbortSignal): void {
-    const { self, clock, logger } = this.#deps
+    const { self, clock, logger, workers = new Workers(this.#deps) } = this.#deps
     let logged = { advice: '', atMs: 0 }
-    const check = async () => {
+    const run = async () => {
       if (local.leader() !== undefined) return
       const verdict = verdictOf({ self, members: local.peers(), answers: await this.#statusesOfAll(own(), signal) })
       const advice = 'advice' in verdict ? verdict.advice : undefined
@@ -157,9 +157,9 @@ export class MembershipPoller {
       logged = { advice, atMs: clock.monotonic() }
       logger.error(advice)
     }
-    repeat(clock, LEADERLESS_MS, signal, () =>
-      check().catch((err: unknown) => logger.debug('cannot check the log status of the other members', { err })),
-    )
+    const loop = workers.add({ name: 'looking for a quorum', intervalMs: LEADERLESS_MS, run })
+    loop.runIn(LEADERLESS_MS)
+    signal.addEventListener('abort', () => void loop.stop(), { once: true })
   }
 
   async #statusesOfAll(own: LogStatus, signal: AbortSignal): Promise<Answers> {

@@ -1,4 +1,5 @@
 import type { Alert, Clock, Metric, PeerId } from '@cluster/interface'
+import { Workers } from '@cluster/runtime'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { MetricStore } from '../../src/membership/monitor/metric-store.ts'
@@ -37,6 +38,7 @@ const use = async (ttlMs: ReadonlyMap<string, number>): Promise<void> => {
     schedule: (delayMs, run) => clock.schedule(delayMs, run),
   }
   monitor = new PubSubMonitor({
+    workers: new Workers({ clock, logger: new MemoryLogger() }),
     self: 'self',
     members: () => members,
     policy: amongMembers(() => members),

@@ -72,6 +72,7 @@ class Group {
     const monitor = new PubSubMonitor({
       ...common,
       store: new MetricStore(self, clock),
+      workers: new Workers(common),
       pubsub: {
         publish: async (_, data) => this.deliver(self, data),
         subscribe: (_, handler) => void this.#handlers.set(self, handler),

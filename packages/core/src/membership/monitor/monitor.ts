@@ -8,10 +8,10 @@ import {
   type Monitor,
   nanosOf,
   type PeerId,
-  type Timer,
 } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import type { AgedMetric, MetricTable } from '@cluster/peer-kit/rpc'
+import type { Loop, Workers } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
 import { lifetimeOf, USUAL_TTL_MS } from './lifetime.ts'
 import { bytesOf, type MetricStore } from './metric-store.ts'
@@ -58,6 +58,7 @@ export interface MonitorDeps {
   checkIntervalMs: number
   /** The TTLs of this peer's metrics, by name. */
   ttlMs: ReadonlyMap<string, number>
+  workers: Workers
   clock: Clock
   logger: Logger
   /** Expired metrics of a disconnected peer are logged only at debug level, since the disconnect itself is logged. */
@@ -80,20 +81,24 @@ export class PubSubMonitor implements Monitor {
   /** The peers whose expired metrics have been logged, and when. */
   readonly #expiredSince = new Map<PeerId, number>()
   #position = 1
-  #timer: Timer | undefined
+  readonly #checks: Loop
+  #checkedAt = 0
 
   constructor(deps: MonitorDeps) {
     this.#deps = deps
+    const run = async () => this.#checkOnTime()
+    this.#checks = deps.workers.add({ name: 'checking for expired metrics', intervalMs: deps.checkIntervalMs, run })
     this.#store = deps.store
   }
 
   async start(): Promise<void> {
     this.#deps.pubsub.subscribe(METRICS_TOPIC, (data, from) => this.#message(data, from))
-    this.#schedule()
+    this.#checkedAt = this.#deps.clock.monotonic()
+    this.#checks.runIn(this.#deps.checkIntervalMs)
   }
 
-  async stop(): Promise<void> {
-    this.#timer?.cancel()
+  stop(): Promise<void> {
+    return this.#checks.stop()
   }
 
   get shortestTtlMs(): number {
@@ -271,17 +276,14 @@ export class PubSubMonitor implements Monitor {
     }
   }
 
-  #schedule(): void {
+  #checkOnTime(): void {
     const { clock, checkIntervalMs } = this.#deps
-    const from = clock.monotonic()
-    this.#timer = clock.schedule(checkIntervalMs, () => {
-      // If the timer fired late, this process or machine was suspended and could not receive metrics. Extend the
-      // lifetime of the metrics that expired during that time.
-      const now = clock.monotonic()
-      if (now - from > 2 * checkIntervalMs) this.#store.resume(from, now)
-      this.#check()
-      this.#schedule()
-    })
+    const [from, now] = [this.#checkedAt, clock.monotonic()]
+    this.#checkedAt = now
+    // If this check is late, this process or machine was suspended and could not receive metrics. Extend the lifetime
+    // of the metrics that expired during that time.
+    if (now - from > 2 * checkIntervalMs) this.#store.resume(from, now)
+    this.#check()
   }
 
   /** Raises one alert per outage, however long it lasts. Forgets peers that have left. */

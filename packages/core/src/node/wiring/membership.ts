@@ -149,6 +149,7 @@ function wireMonitor(inputs: MembershipInputs, adminStates: AdminStates): Monito
     ttlMs: ttlsOf(informers, pingLifetimeMs(settings.monitorPingIntervalMs)),
     isRetired: (peer) => adminRecords.isRetired(peer),
     isExcused: (peer) => adminStates.isExcused(peer),
+    workers: ports.workers,
     clock,
     logger: ports.logger.child('monitor'),
   })
