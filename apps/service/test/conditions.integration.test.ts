@@ -103,6 +103,7 @@ const FAULTS: Record<ConditionName, Fault> = {
     following: { isInUse: true, failures: [{ name: 'docs', path: '/ipns/docs.example', error: 'no record' }] },
   }),
   ClusterWebhookDisabled: facts({ disabledWebhooks: ['hooks.example.org#1a2b3c'] }),
+  ClusterWorkerFailing: facts({ failingWorkers: [{ name: 'scrubbing', runs: 3, sinceMs: 1, lastError: 'EIO' }] }),
 }
 
 /** What each surface says a minute after the fault. */

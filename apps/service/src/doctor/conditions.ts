@@ -16,6 +16,7 @@ const SUBJECTS: ReadonlyMap<string, string> = new Map<ConditionName, string>([
   ['ClusterBackupFailing', 'backup'],
   ['ClusterBackupTooOld', 'backup'],
   ['ClusterCertificateExpiring', 'certificate'],
+  ['ClusterWorkerFailing', 'background task'],
 ])
 
 /** FAIL and its exit code are reserved for the local peer, so other critical conditions state their severity. */

@@ -14,6 +14,7 @@ import { createRemotePeers, MemberReleases, peerHandlers, withReleases } from '@
 import { checkRepository, FolderDisk, recordRepository, releaseBallastToOpen, type StateDisk } from '@cluster/replica'
 import { metricCodec } from '@cluster/rpc'
 import { Stops, silentLogger, systemClock, systemRandom, unlessAborted, Workers } from '@cluster/runtime'
+import { failingWorkers } from '../status/failing-workers.ts'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
 import { credentialPolicyOf } from './credentials.ts'
 import { defaultSettings } from './default-settings.ts'
@@ -220,7 +221,7 @@ async function open<Session extends ConsensusSession>(
     ...context,
     ipfs,
     stateDisk,
-    healthFacts: () => healthFactsOf(stateDisk, options, webhooks),
+    healthFacts: () => healthFactsOf(context, stateDisk, options, webhooks),
     // IPFS often shares the state disk, where it would use up the space of the released ballast.
     freeBytes: async (call: AbortOptions) => (stateDisk?.shortage === undefined ? freeBytes(call) : 0n),
   }
@@ -264,8 +265,14 @@ function pubsubFactory(
 const hasNewData = async (options: PeerOptions, folder: DataFolder | undefined): Promise<boolean> =>
   options.hasNewData ?? (folder === undefined || (await folder.hasContent?.()) === false)
 
-const healthFactsOf = async (disk: StateDisk | undefined, options: PeerOptions, webhooks: WebhooksSlot) => ({
+const healthFactsOf = async (
+  { workers, clock }: ConsensusContext,
+  disk: StateDisk | undefined,
+  options: PeerOptions,
+  webhooks: WebhooksSlot,
+) => ({
   stateShortage: disk?.shortage,
+  failingWorkers: failingWorkers(workers, clock),
   ...(await options.healthFacts?.()),
   ...(await webhooks.healthFacts()),
 })

@@ -40,7 +40,9 @@ export interface WorldOptions extends Omit<ProviderOptions, 'ready'> {
   /** The `region` tag of each peer, by which pins are then allocated. */
   readonly regions?: readonly string[]
   /** Fills a peer's stores before it starts, and returns further ones. */
-  readonly prepare?: (stores: Pick<Peer, 'ipfs' | 'ledger'>) => Promise<Pick<PeerOptions, 'adoption' | 'history'>>
+  readonly prepare?: (
+    stores: Pick<Peer, 'ipfs' | 'ledger'>,
+  ) => Promise<Pick<PeerOptions, 'adoption' | 'history' | 'files'>>
 }
 
 export const testSettings: ClusterSettings = {

@@ -9,6 +9,7 @@ import { ActionButton, CopyButton, Field } from './controls.tsx'
 import { Drain, Removal } from './drain.tsx'
 import { ErrorMessage } from './error-message.tsx'
 import { FormDialog, textIn } from './form-dialog.tsx'
+import { Message } from './message.tsx'
 import { useOnce } from './once.ts'
 import { AUTOMATIC_MAX, PeerCheckPanel } from './peer-check.tsx'
 import { PeerSettings } from './peer-settings.tsx'
@@ -149,6 +150,23 @@ const State = ({ peer, info, pins }: { peer: PeerOverview; info: PeerInfo | unde
   </Panel>
 )
 
+const FailingWorkers = ({ peer, overview }: { peer: string; overview: ClusterOverview }) => (
+  <>
+    {overview.conditions
+      ?.filter((condition) => condition.name === 'ClusterWorkerFailing' && condition.peer === peer)
+      .map(({ instance, summary, fix }) => (
+        <div key={instance} class="banner">
+          <p>
+            <Message text={summary} />
+          </p>
+          <p>
+            <Message text={fix} />
+          </p>
+        </div>
+      ))}
+  </>
+)
+
 /** The details that only the peer itself can report. */
 const Details = ({ peer, addresses }: { peer: string; addresses: readonly string[] }) => {
   return (
@@ -276,6 +294,7 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
           {found.ipfsError !== '' && !isInMaintenance && (
             <ErrorMessage class="banner" summary={t.ipfs} error={found.ipfsError} />
           )}
+          <FailingWorkers peer={peer} overview={overview} />
           <div class="columns">
             <State peer={found} info={info} pins={overview.pins} />
             <StorageChart peers={overview.peers} only={peer} />

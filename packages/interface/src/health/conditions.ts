@@ -333,6 +333,22 @@ const TABLE = {
       })),
     ),
   },
+  ClusterWorkerFailing: {
+    severity: 'warning',
+    delayMinutes: 15,
+    meaning:
+      'A background task of a peer, such as expiring pins or collecting garbage, has failed three times in a row.',
+    fix: 'Remove the cause that the error names; the task is retried by itself. The log of that peer has the first error in full. If the cause is unclear, restart the peer, and report a bug.',
+    ...onEachPeer(({ name, status, ipfsError, stateShortage, failingWorkers = [] }) => {
+      // Workers fail in many ways in these states, which have conditions of their own.
+      const lacksLeader = !status?.sync && status?.leader === undefined
+      if (!status?.ready || lacksLeader || ipfsError !== '' || stateShortage !== undefined) return undefined
+      return failingWorkers.map(({ name: instance, runs, sinceMs, lastError }) => ({
+        summary: `The task "${instance}" has failed ${runs} times on ${name} since ${new Date(sinceMs).toISOString()}: ${lastError}`,
+        instance,
+      }))
+    }),
+  },
 } satisfies Record<string, ConditionRule>
 
 function pinsThatAre(what: string, pins: number | undefined): ReturnType<ConditionRule['test']> {

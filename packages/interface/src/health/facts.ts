@@ -3,6 +3,14 @@ import type { QuorumStatus } from '../peer-status.ts'
 import type { PeerId } from '../pin.ts'
 import type { BackupLine } from './backups.ts'
 
+export interface FailingWorker {
+  readonly name: string
+  readonly runs: number
+  /** Unix milliseconds. */
+  readonly sinceMs: number
+  readonly lastError: string
+}
+
 /** What the conditions test about a peer. The members beyond its overview travel only between trusted peers. */
 export interface PeerHealthFacts extends PeerOverview {
   /** Missing if the peer makes no scheduled backups. Times are Unix milliseconds. */
@@ -15,6 +23,8 @@ export interface PeerHealthFacts extends PeerOverview {
   readonly certificates?: readonly { readonly api: string; readonly expiresMs: number }[] | undefined
   /** The webhook endpoints that have responded with status 410. */
   readonly disabledWebhooks?: readonly string[] | undefined
+  /** The background workers whose latest runs have failed, for long enough to report them. */
+  readonly failingWorkers?: readonly FailingWorker[] | undefined
   /** A digest of each setting that all peers should share, by key. */
   readonly settings?: Readonly<Record<string, string>> | undefined
   /** About named pins that follow a path. Only the leader has failures. */

@@ -165,6 +165,9 @@ const reportedOverview = s.named('ReportedOverview', () => {
     restoreAdvice: s.optional(s.string),
     certificates: s.optional(s.list(s.object({ api: s.string, expiresMs: timeMs }))),
     disabledWebhooks: s.optional(s.strings()),
+    failingWorkers: s.optional(
+      s.list(s.object({ name: s.string, runs: s.float, sinceMs: timeMs, lastError: s.string })),
+    ),
     settings: s.optional(s.dictionary(s.string)),
     following: s.optional(s.object({ isInUse: s.boolean, failures: s.list(failure) })),
     stateShortage: s.optional(s.string),
