@@ -1,9 +1,11 @@
 import {
+  type AbortOptions,
   type CidText,
   type Clock,
   type Logger,
   type PeerId,
   type Pin,
+  type PinInfo,
   type Random,
   type ReadPass,
   type ResumableRead,
@@ -23,7 +25,9 @@ export interface ScrubberDeps {
   readonly self: PeerId
   readonly settings: Pick<ClusterSettings, 'scrubIntervalMs' | 'scrubBytesPerSecond'>
   readonly identity: { ipfsIdentity(): Promise<{ readonly error: string }> }
-  readonly tracker: Pick<ControlledTracker, 'status' | 'isRepairing'>
+  readonly tracker: Pick<ControlledTracker, 'isRepairing'> & {
+    status(cid: CidText, options: AbortOptions): Promise<Pick<PinInfo, 'status'>>
+  }
   readonly ipfs: Pick<IpfsPort, 'pinLsCid' | 'readBack' | 'holdsBlocks'>
   readonly state: StateReader
   readonly capacity: { readonly own: Pick<Capacity['own'], 'space'> }

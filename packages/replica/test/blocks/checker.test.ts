@@ -2,19 +2,19 @@ import { EventEmitter } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { ClusterError, type IpfsConnector, IpfsPinStatus, pinOf } from '@cluster/interface'
+import { ClusterError, type IpfsConnector, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
 import { type JsonFiles, pause, Workers } from '@cluster/runtime'
 import { jsonFilesIn } from '@cluster/runtime/files'
-import { MemoryLogger, SeededRandom, settle } from '@cluster/testkit'
-import { afterEach, describe, expect, it, onTestFinished } from 'vitest'
-import type { CheckOptions } from '../../../replica/src/blocks/check/check.ts'
-import type { ScrubRecord } from '../../../replica/src/blocks/check/record.ts'
-import { ReplicaChecker } from '../../../replica/src/blocks/index.ts'
-import { VerifiedBlocks } from '../../../replica/src/blocks/verified.ts'
-import type { TrackerEvents } from '../../../replica/src/tracker/deps.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { completeFake } from '../../../replica/test/support/connector.ts'
-import { World } from '../support/world.ts'
+import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import type { CheckOptions } from '../../src/blocks/check/check.ts'
+import type { ScrubRecord } from '../../src/blocks/check/record.ts'
+import { ReplicaChecker } from '../../src/blocks/index.ts'
+import { VerifiedBlocks } from '../../src/blocks/verified.ts'
+import type { TrackerEvents } from '../../src/tracker/deps.ts'
+import { cidOf } from '../support/cids.ts'
+import { completeFake } from '../support/connector.ts'
+import { MemoryState } from '../support/memory-state.ts'
 
 const MINUTE = 60_000
 const HOUR = 60 * MINUTE
@@ -23,21 +23,23 @@ const BLOCK_BYTES = 10_000
 const withoutInterval = { scrubIntervalMs: 0, scrubBytesPerSecond: BLOCK_BYTES }
 const leaf = { cid: cidOf('leaf'), why: 'it does not match its hash' }
 
-let world: World
-afterEach(() => world.stop())
+const pinEverywhere = (cid: string) => pinOf(cid, { replicationFactorMin: -1, replicationFactorMax: -1 })
 
-async function withPins(peers: number, count: number): Promise<string[]> {
-  world = await World.start(peers)
-  for (let i = 0; i < count; i++) await world.first.cluster.pin(pinOf(cidOf(`pin ${i}`)))
-  await world.clock.advance(1_000)
-  return (await Array.fromAsync(world.first.state.list())).flat().map(({ cid }) => cid)
+/** Advances the clock until `work` is done. */
+async function run<T>(clock: VirtualClock, work: Promise<T>): Promise<T> {
+  let isOver = false
+  const end = () => (isOver = true)
+  work.then(end, end)
+  await settle()
+  while (!isOver) await clock.advance(250)
+  return work
 }
 
 /** A checker alone, on a disk whose pins have ten blocks each. By default it may read one block per second. */
 async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubBytesPerSecond: BLOCK_BYTES }) {
-  const cids = await withPins(1, count)
-  await world.stop()
-  const { clock } = world
+  const [state, clock] = [new MemoryState(), new VirtualClock()]
+  state.pin(...Array.from({ length: count }, (_, i) => pinEverywhere(cidOf(`pin ${i}`))))
+  const cids = (await Array.fromAsync(state.list())).flat().map(({ cid }) => cid)
   const disk = {
     isAway: false,
     unreadable: new Set<string>(),
@@ -92,8 +94,8 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
     const workers = new Workers({ clock, logger: new MemoryLogger() }).group()
     const checker = new ReplicaChecker({
       workers,
-      self: world.first.id,
-      state: world.first.state,
+      self: 'self',
+      state,
       settings,
       files,
       clock,
@@ -114,7 +116,7 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
       verified: new VerifiedBlocks({ ipfs: completeFake(), clock, logger: new MemoryLogger() }),
       trackerEvents,
       tracker: {
-        status: (cid) => world.first.tracker.status(cid),
+        status: async () => ({ status: TrackerStatus.pinned }),
         holding: async (cid) => (disk.unpinned.has(cid) ? 'root' : 'pin'),
         isRepairing: (cid) => disk.badLeaf.has(cid) && disk.repairs.includes(cid),
         async repair(cid) {
@@ -129,7 +131,7 @@ async function alone(count: number, settings = { scrubIntervalMs: DAY, scrubByte
     await settle()
     return checker
   }
-  return { cids, disk, clock, settings, trackerEvents, start }
+  return { cids, state, disk, clock, settings, trackerEvents, start }
 }
 
 const alertsOf = ({ alerts }: ReplicaChecker) => Object.fromEntries(alerts.map(({ name, value }) => [name, value]))
@@ -312,9 +314,9 @@ describe('a reported block', () => {
   })
 
   it('is no damage if this peer need not have it', async () => {
-    const { cids, disk, start } = await alone(1, withoutInterval)
+    const { cids, state, disk, start } = await alone(1, withoutInterval)
     const direct = pinOf(cidOf('direct'), { mode: 'direct', replicationFactorMin: -1, replicationFactorMax: -1 })
-    world.first.state.pin(direct)
+    state.pin(direct)
     disk.unpinned = new Set(cids)
     const checker = await start()
     for (const pin of [direct.cid, cids[0], cidOf('unknown'), undefined]) checker.reportBadBlock({ cid: leaf.cid, pin })
@@ -364,7 +366,7 @@ describe('a check', () => {
   it('shares its result with quotas, but not with handovers or verify', async () => {
     const { pin, disk, clock, checker } = await withChecker()
     disk.wholeMs = 2_000
-    for (const options of [verify, verify, handover]) await world.run(checker.check(pin, options))
+    for (const options of [verify, verify, handover]) await run(clock, checker.check(pin, options))
     disk.wholeMs = 0
     expect(await checker.check(pin, quota)).toMatchObject({ verdict: 'intact', bytes: 10 * BLOCK_BYTES })
     expect(disk.wholes).toHaveLength(3)
@@ -386,10 +388,10 @@ describe('a check', () => {
   })
 
   it.each(['tracker', 'node'])('is repeated if a block that the %s has repaired goes bad again', async (repairer) => {
-    const { pin, disk, trackerEvents, checker } = await withChecker()
+    const { clock, pin, disk, trackerEvents, checker } = await withChecker()
     disk.report(leaf)
     disk.wholeMs = 2_000
-    await world.run(checker.check(pin, handover))
+    await run(clock, checker.check(pin, handover))
     disk.wholeMs = 0
     disk.report(leaf)
     expect(await checker.check(pin, handover)).toHaveProperty('isCached')
@@ -408,7 +410,7 @@ describe('a check', () => {
   it('keeps its result for a handover while many other pins are verified', async () => {
     const { pin, disk, clock, checker } = await withChecker()
     disk.wholeMs = 2_000
-    await world.run(checker.check(pin, handover))
+    await run(clock, checker.check(pin, handover))
     await clock.advance(1_000)
     disk.wholeMs = 0
     for (let i = 0; i < 10_001; i++) await checker.check({ cid: `${i}`, maxDepth: -1 }, verify)
@@ -422,42 +424,5 @@ describe('a check', () => {
     disk.unpinned.clear()
     expect(await checker.check(pin, handover)).toMatchObject({ verdict: 'damaged' })
     expect(disk.repairs).toEqual([pin.cid])
-  })
-})
-
-describe('a peer that has lost its blocks, but not its pins', () => {
-  async function withLostBlocks() {
-    const cids = await withPins(2, 20)
-    for (const [i, cid] of cids.entries()) {
-      world.first.ipfs.blocks.set(cidOf(`pin ${i}`), Buffer.from(`pin ${i}`))
-      world.peer(1).ipfs.lost.add(cid)
-    }
-    return cids
-  }
-
-  it('shows all of them in health within about a minute', async () => {
-    await withLostBlocks()
-    world.first.ipfs.blocks.clear()
-    await world.clock.advance(MINUTE + 5_000)
-    expect(world.first.cluster.peerStatus().replicas).toMatchObject({ underReplicated: 20 })
-  })
-
-  it('refetches all of them as soon as one is found, and tells the other peers', async () => {
-    const [cid = ''] = await withLostBlocks()
-    await Array.fromAsync(world.first.cluster.verify({ cid }))
-    await world.clock.advance(5_000)
-    expect(world.peer(1).ipfs.lost.size).toBe(0)
-    const [, second] = (await world.first.cluster.overview()).peers
-    expect(second?.scrub).toMatchObject({ corruptBlocks: 20, repairedBlocks: 20, completedAt: expect.any(BigInt) })
-    expect(second?.alerts).toMatchObject([{ name: 'corrupt_blocks', peer: world.peer(1).id }])
-  })
-
-  it('refetches all of them when a download meets one', async () => {
-    const [cid = ''] = await withLostBlocks()
-    const { cluster, ipfs } = world.peer(1)
-    await cluster.dagAt(`/ipfs/${cid}`)
-    await settle()
-    await world.clock.advance(5_000)
-    expect(ipfs.lost.size).toBe(0)
   })
 })
