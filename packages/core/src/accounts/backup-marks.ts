@@ -1,7 +1,7 @@
 /** What the peer checks and records when `save` adds a version (docs/reference/retention.md). */
 
 import querystring from 'node:querystring'
-import { isHolding, type StoredRequest } from '@cluster/accounts'
+import { differingOptions, isHolding, type RequestRecord, type StoredRequest } from '@cluster/accounts'
 import { type AddOptions, ClusterError, dateOf, formatTime, nanosOf, PinKey, pinMarks } from '@cluster/interface'
 
 type Metadata = AddOptions['metadata']
@@ -108,4 +108,22 @@ function lossOf(good: StoredRequest, metadata: Metadata): string | undefined {
   return losses.length > 0
     ? `compared with that of ${formatTime(nanosOf(dateOf(good)))}, ${losses.join(', and ')}`
     : undefined
+}
+
+export function withVersionMarks(marked: Metadata, given: AddOptions, { isIncomplete }: { isIncomplete: boolean }) {
+  const { [PinKey.incomplete]: _, ...metadata }: Record<string, string> = marked
+  if (isIncomplete) metadata[PinKey.incomplete] = 'true'
+  // The upload has asked for its hidden entries, which is all that ctl 1.3.0 says of `publish --hidden`.
+  if (given.hidden && pinMarks(given).isFromPublish) metadata[PinKey.publishHidden] = 'true'
+  return metadata
+}
+
+/** A night without changes only records its time, which is nothing to undo. */
+export function onlyRenews(before: StoredRequest, after: RequestRecord): boolean {
+  const timeless = (request: RequestRecord) => ({
+    ...request,
+    createdAt: 0,
+    metadata: { ...request.metadata, [PinKey.savedAt]: '' },
+  })
+  return differingOptions(timeless(before), timeless(after)).length === 0
 }

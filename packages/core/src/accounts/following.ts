@@ -40,6 +40,9 @@ export function followingVersion(deps: AccountDeps, name: string): StoredRequest
   return followedPath(newest) === undefined ? undefined : newest
 }
 
+/** Whether a row may have the mark. Parsing every written row would slow down bulk changes. */
+export const mayFollow = (row: string | undefined): boolean => row?.includes(PinKey.following) === true
+
 /** The names with a marked version, from the index of metadata. */
 export async function markedNames({ store }: AccountDeps, options: AbortOptions): Promise<readonly string[]> {
   const { requests } = await queryRequests(store.rows, [ADMIN_ACCOUNT], { metadata: MARK, limit: MARKS_MAX }, options)

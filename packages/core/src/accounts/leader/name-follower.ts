@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type StoredRequest, subjectOfKey } from '@cluster/accounts'
-import { type AbortOptions, ADMIN_ACCOUNT, errorText, followedPath, PinKey, pinMarks, SCOPES } from '@cluster/interface'
+import { type AbortOptions, ADMIN_ACCOUNT, errorText, followedPath, pinMarks, SCOPES } from '@cluster/interface'
 import { formatOperation, IPNS_FOLLOW_INTERVAL_MS, newOperation, pinOfRequest } from '@cluster/peer-kit'
 import { inParallel } from '@cluster/runtime/parallel'
 import type { AccountDeps } from '../deps.ts'
@@ -10,6 +10,7 @@ import {
   lookUp,
   markedNames,
   marksOf,
+  mayFollow,
   unmarkOthers,
   withMetadata,
 } from '../following.ts'
@@ -43,10 +44,9 @@ export class NameFollower {
     const intervalMs = settings.ipnsFollowIntervalMs ?? IPNS_FOLLOW_INTERVAL_MS
     workers.add({ name: 'following names', intervalMs, run: (signal) => this.#run({ signal }) })
     consensus.accountLog?.onRows((writes) => {
-      this.#isStale ||=
-        writes?.some(({ key, value }) => subjectOfKey(key) === 'request' && value?.includes(PinKey.following)) ?? true
+      this.#isStale ||= writes?.some(({ key, value }) => subjectOfKey(key) === 'request' && mayFollow(value)) ?? true
       // A name that has stopped following must not stay a health condition until the next round.
-      if (this.#failures.size > 0 && writes?.some(({ before }) => before?.includes(PinKey.following))) this.#report()
+      if (this.#failures.size > 0 && writes?.some(({ before }) => mayFollow(before))) this.#report()
     })
   }
 

@@ -1,16 +1,7 @@
 /** An upload that becomes a version of a named pin (docs/reference/accounts.md#uploading-a-version). */
 
 import { isDeepStrictEqual } from 'node:util'
-import {
-  differingOptions,
-  higher,
-  ifSameVersions,
-  isHolding,
-  outdatedByNext,
-  type RequestRecord,
-  type StoredRequest,
-  versionsOf,
-} from '@cluster/accounts'
+import { higher, ifSameVersions, isHolding, outdatedByNext, type StoredRequest, versionsOf } from '@cluster/accounts'
 import {
   type AddOptions,
   BACKUP_RETENTION,
@@ -25,7 +16,6 @@ import {
   millisOf,
   type PeerId,
   type Pin,
-  PinKey,
   type PinRequest,
   parseRetention,
   pinMarks,
@@ -35,7 +25,7 @@ import {
 } from '@cluster/interface'
 import { holdersOf } from '../../claims/index.ts'
 import type { Pinned } from '../../content/index.ts'
-import { assertSameSource, marksOfUpload } from '../backup-marks.ts'
+import { assertSameSource, marksOfUpload, onlyRenews, withVersionMarks } from '../backup-marks.ts'
 import { withoutFollowing } from '../following.ts'
 import { checkedPin, versionId } from '../plan.ts'
 import { isBackup, nextRetention, storedKeep } from '../retention.ts'
@@ -182,13 +172,10 @@ async function commit({ requests, given, options }: Wanted, plan: Plan, uploaded
   const { cid, allocations } = root
   const nowMs = Math.round(requests.deps.clock.now())
   const { loss, metadata: marked } = marksOfUpload({ versions, given, same, bytes, nowMs })
-  const { [PinKey.incomplete]: _, ...metadata }: Record<string, string> = marked
   // If only new files are missing, the upload repeats a complete version, which must stay one.
   const repeatsComplete = same !== undefined && isHolding(same) && !isIncompleteVersion(same)
   const lacksFiles = given.isIncomplete || loss !== undefined || isIncompleteVersion(edited ?? given)
-  if (lacksFiles && !repeatsComplete) metadata[PinKey.incomplete] = 'true'
-  // The upload has asked for its hidden entries, which is all that ctl 1.3.0 says of `publish --hidden`.
-  if (given.hidden && pinMarks(given).isFromPublish) metadata[PinKey.publishHidden] = 'true'
+  const metadata = withVersionMarks(marked, given, { isIncomplete: lacksFiles && !repeatsComplete })
   const version = withoutFollowing({ ...given, cid, metadata, userAllocations: [] })
   const keep = retentionText(plan.policy)
   const planPut = async () => {
@@ -212,13 +199,3 @@ const keepFor = ({ policy, versions, same }: Plan, isIncomplete = false): number
     isIncomplete,
     versions.filter((version) => version !== same),
   )
-
-/** A night without changes only records its time, which is nothing to undo. */
-function onlyRenews(before: StoredRequest, after: RequestRecord): boolean {
-  const timeless = (request: RequestRecord) => ({
-    ...request,
-    createdAt: 0,
-    metadata: { ...request.metadata, [PinKey.savedAt]: '' },
-  })
-  return differingOptions(timeless(before), timeless(after)).length === 0
-}
