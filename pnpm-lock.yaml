@@ -276,6 +276,46 @@ importers:
 
   examples/service-plugin-addresses: {}
 
+  packages/account-service:
+    dependencies:
+      '@cluster/accounts':
+        specifier: workspace:^
+        version: link:../accounts
+      '@cluster/connector-kit':
+        specifier: workspace:^
+        version: link:../connector-kit
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
+      '@cluster/peer-kit':
+        specifier: workspace:^
+        version: link:../peer-kit
+      '@cluster/pinset':
+        specifier: workspace:^
+        version: link:../pinset
+      '@cluster/publishing':
+        specifier: workspace:^
+        version: link:../publishing
+      '@cluster/replica':
+        specifier: workspace:^
+        version: link:../replica
+      '@cluster/rpc':
+        specifier: workspace:^
+        version: link:../rpc
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@ipld/dag-pb':
+        specifier: ^4.2.0
+        version: 4.2.0
+      multiformats:
+        specifier: ^14.0.5
+        version: 14.0.5
+    devDependencies:
+      '@cluster/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+
   packages/accounts:
     dependencies:
       '@cluster/interface':
@@ -476,6 +516,9 @@ importers:
 
   packages/core:
     dependencies:
+      '@cluster/account-service':
+        specifier: workspace:^
+        version: link:../account-service
       '@cluster/accounts':
         specifier: workspace:^
         version: link:../accounts

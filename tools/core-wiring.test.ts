@@ -12,9 +12,9 @@ describe('the consensus mode', () => {
     /\b(consensus|session)\.sync\b|ConsensusSession, [^>]*'sync'|\bsync\b[^{}\n]*\} = \S*(consensus|session)$|\bsync\?\.|\.sync [!=]==/m
 
   it('is tested only by the policy: add a rule there, named by what it decides', () => {
-    const others = globSync('../../{core,replica,publishing,peer-kit}/src/**/*.ts', { cwd: SRC }).filter(
-      (file) => !/peer-kit.src.(settings|consensus-policy)/.test(file),
-    )
+    const others = globSync('../../{core,account-service,replica,publishing,peer-kit}/src/**/*.ts', {
+      cwd: SRC,
+    }).filter((file) => !/peer-kit.src.(settings|consensus-policy)/.test(file))
     expect(others.filter((file) => TESTS_MODE.test(read(file)))).toEqual([])
   })
 

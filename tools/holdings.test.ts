@@ -9,10 +9,11 @@ const JUDGES = /\breplicationOf\(/
 
 const OWNERS = /^packages\/(core\/src\/holdings|peer-kit\/src\/rpc)\//
 /** `Progress` also carries the comparison of two versions, which does not ask who has them. */
-const COMPARES = /accounts\/(src\/)?(compare|deps)\.ts$/
+const COMPARES = /account-service\/src\/(compare|deps)\.ts$/
 
 const others = REPOSITORY_FILES.filter(
-  (file) => /^packages\/(core|replica|publishing|peer-kit|webhooks)\/src\//.test(file) && !OWNERS.test(file),
+  (file) =>
+    /^packages\/(core|account-service|replica|publishing|peer-kit|webhooks)\/src\//.test(file) && !OWNERS.test(file),
 )
 const matching = (pattern: RegExp) =>
   others.filter((file) => pattern.test(readFileSync(join(import.meta.dirname, '..', file), 'utf8')))

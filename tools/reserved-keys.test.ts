@@ -27,12 +27,12 @@ it('only an import and the index look for the key of requests', () => {
 it('the use cases of claims see fields, and only the stores encode them as keys', () => {
   // An error message may name a key.
   const users = usersOutsideInterface(/(?<!\$\{)\bPinKey\.\w+/)
-  expect(users.filter((file) => /\/src\/(claims|accounts)\//.test(file))).toEqual([
-    'packages/core/src/accounts/backup-marks.ts',
-    'packages/core/src/accounts/following.ts',
-    'packages/core/src/accounts/retention.ts',
-    'packages/core/src/claims/names.ts',
+  expect(users.filter((file) => /\/(src\/claims|account-service)\//.test(file))).toEqual([
+    'packages/account-service/src/backup-marks.ts',
+    'packages/account-service/src/following.ts',
+    'packages/account-service/src/retention.ts',
     'packages/core/src/claims/record-pins.ts',
     'packages/peer-kit/src/claims/claim.ts',
+    'packages/peer-kit/src/claims/names.ts',
   ])
 })

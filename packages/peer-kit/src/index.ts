@@ -28,6 +28,7 @@ export {
   type RequestClaim,
   recordOfClaim,
 } from './claims/claim.ts'
+export { asNewestOfName, holdersOf, ipfsPathOf, resolveName } from './claims/names.ts'
 export { assertIsContent, orWithOneReplica } from './claims/rules.ts'
 export { keptByMerge, REMOVED_HERE, type Step, stepOf } from './claims/step.ts'
 export type {

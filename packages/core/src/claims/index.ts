@@ -3,7 +3,6 @@
 export { restorePins } from './bulk/restore.ts'
 export { isPastForMajority } from './expiry/expiry.ts'
 export { claimHandlers } from './handlers.ts'
-export { holdersOf, ipfsPathOf, resolveName } from './names.ts'
 export { planAllocation } from './pin.ts'
 export { PinService, type PinsDeps } from './service.ts'
 export { PartPins } from './shards/part-pins.ts'

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { AbortOptions, ChangeOptions, CidText, Pin } from '@cluster/interface'
 import {
+  asNewestOfName,
   catchUpBriefly,
   catchUpIfNew,
   isLasting,
@@ -14,7 +15,6 @@ import {
 } from '@cluster/peer-kit'
 import { unlessAborted } from '@cluster/runtime'
 import type { WriteDeps } from './deps.ts'
-import { asNewestOfName } from './names.ts'
 import { asPinOperation, planPin, withFactors } from './pin.ts'
 
 type Options = ChangeOptions & Provenance

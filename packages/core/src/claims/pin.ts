@@ -14,6 +14,7 @@ import {
   withOwnCid,
 } from '@cluster/interface'
 import {
+  asNewestOfName,
   asOperation,
   asOwnPin,
   assertIsContent,
@@ -35,7 +36,6 @@ import {
 import { isPart } from '@cluster/pinset'
 import { checkNewLink } from '@cluster/publishing'
 import type { WriteDeps } from './deps.ts'
-import { asNewestOfName } from './names.ts'
 import { assertNoRecord } from './record-pins.ts'
 
 export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterError('PIN_INVALID', { why })

@@ -1,3 +1,4 @@
+import type { AdminUpload } from '@cluster/account-service'
 import type {
   AbortOptions,
   AddedOutput,
@@ -9,7 +10,6 @@ import type {
 } from '@cluster/interface'
 import type { BlockSender } from '@cluster/replica'
 import { type VerifyDeps, verifyAll, verifyHere } from '../holdings/verify.ts'
-import type { AdminUpload } from './adder/add.ts'
 import type { AddDeps } from './adder/deps.ts'
 import { addBlocks } from './adder/incremental.ts'
 import { addInput } from './adder/input.ts'

@@ -1,9 +1,8 @@
 /** Adds, reads, verifies and garbage-collects content. */
 
-export { type AdminUpload, add, addCar } from './adder/add.ts'
+export { add, addCar } from './adder/add.ts'
 export type { AddDeps } from './adder/deps.ts'
 export { addBlocks } from './adder/incremental.ts'
-export type { Pinned, UploadOwner } from './adder/job.ts'
 export type { FilesDeps } from './files.ts'
 export { collectLocalGarbage, collectUnattended } from './gc.ts'
 export { contentHandlers, type Uploads } from './handlers.ts'

@@ -18,9 +18,9 @@
  * the `Ledger` owns. Besides the tracker, `storage/adoption/` records pins there: those of Go peers and of an earlier membership.
  *
  * Paths 1 and 2 follow the pinset. Apart from users' unpins, bulk changes, restores and undos, it gives up a replica here:
- * - `claims/expiry/expiry.ts` and `accounts/leader/cleanup.ts`: a pin or a request has expired for a majority of clocks.
- * - `claims/replacement.ts` and `accounts/leader/observe.ts`: its replacement, or enough newer versions, are replicated.
- * - `accounts/leader/observe.ts`: a request that was never pinned exceeds its quota, or cannot be decoded.
+ * - `claims/expiry/expiry.ts` and `account-service/src/leader/cleanup.ts`: a pin or a request has expired for a majority of clocks.
+ * - `claims/replacement.ts` and `account-service/src/leader/observe.ts`: its replacement, or enough newer versions, are replicated.
+ * - `account-service/src/leader/observe.ts`: a request that was never pinned exceeds its quota, or cannot be decoded.
  * - `services/pins/shards/`: no root and no running add needs a shard any more.
  * - `placement/reconciler/runner.ts`: a pin is reallocated, once `ReplicaGuard` has confirmed its other replicas.
  *

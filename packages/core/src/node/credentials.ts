@@ -1,4 +1,4 @@
-import { CredentialPolicy, type CredentialPolicyDeps } from '../accounts/credential-policy.ts'
+import { CredentialPolicy, type CredentialPolicyDeps } from '@cluster/account-service'
 import type { PeerAdapters } from './peer-adapters.ts'
 
 /** The policy exists before the other parts, since a starting peer must already answer the members' calls for it. */

@@ -4,8 +4,8 @@ import { parseCid } from '@cluster/interface/forms'
 import * as dagPb from '@ipld/dag-pb'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { differenceOf } from '../../../account-service/src/difference.ts'
 import { file, upload } from '../../../replica/test/support/uploads.ts'
-import { differenceOf } from '../../src/accounts/difference.ts'
 import { leaf, put, blocks as stored } from '../support/dags.ts'
 
 type Files = Readonly<Record<string, string>>

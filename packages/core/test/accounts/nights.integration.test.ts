@@ -5,9 +5,9 @@ import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embed
 import { node, rawBlock } from '@cluster/ipfs-connector/testing'
 import { eventually } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
+import { VersionComparer } from '../../../account-service/src/compare.ts'
+import { AccountStore } from '../../../account-service/src/store.ts'
 import { addOptions, file, upload } from '../../../replica/test/support/uploads.ts'
-import { VersionComparer } from '../../src/accounts/compare.ts'
-import { AccountStore } from '../../src/accounts/store.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
 import { account, accountAtFormat3, flat, reaches } from './support.ts'
 

@@ -1,9 +1,9 @@
 import { type AccountView, type AddOptions, type GlobalPinInfo, pinOf, TrackerStatus } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
+import { promptSources } from '../../../account-service/src/view/uploads.ts'
 import { cidOf } from '../../../replica/test/support/cids.ts'
 import { addOptions } from '../../../replica/test/support/uploads.ts'
-import { promptSources } from '../../src/accounts/view/uploads.ts'
 import { reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 import { ALL, account, cidsOf, flat } from './support.ts'
 

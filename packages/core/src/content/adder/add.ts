@@ -1,22 +1,14 @@
+import type { UploadOptions } from '@cluster/account-service'
 import { createImporter, importCar } from '@cluster/importer'
-import type { AddedOutput, AddOptions, AddSource, ChangeOptions } from '@cluster/interface'
+import type { AddedOutput, AddOptions, AddSource } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
 import { DagCheck } from './dag-check.ts'
 import type { AddDeps } from './deps.ts'
-import { type Job, type Root, refuse, type Sink, type UploadOwner } from './job.ts'
+import { type Job, type Root, refuse, type Sink } from './job.ts'
 import { Outputs } from './outputs.ts'
 import { Sharder } from './sharding.ts'
 import { Upload } from './upload.ts'
-
-export type UploadOptions = ChangeOptions & { readonly owner?: UploadOwner }
-
-/** Calls `run` with the options that an administrator's upload needs to become a version, if it asks for that. */
-export type AdminUpload = (
-  addOptions: AddOptions,
-  options: ChangeOptions,
-  run: (addOptions: AddOptions, options: UploadOptions) => AsyncIterable<AddedOutput>,
-) => AsyncIterable<AddedOutput>
 
 /** Adds files. Their blocks are sent to the allocated peers during the upload, and the root is pinned at the end. */
 export async function* add(

@@ -1,4 +1,5 @@
 import { inspect } from 'node:util'
+import type { AdminUpload, UploadOptions } from '@cluster/account-service'
 import {
   type AddedOutput,
   type AddInput,
@@ -10,7 +11,7 @@ import {
   type PartialAddOptions,
   rejectUnknownPinOptions,
 } from '@cluster/interface'
-import { type AdminUpload, add, addCar, type UploadOptions } from './add.ts'
+import { add, addCar } from './add.ts'
 import type { AddDeps } from './deps.ts'
 import { refuse } from './job.ts'
 

@@ -1,48 +1,11 @@
-import {
-  type AddOptions,
-  type BlockRef,
-  type CidText,
-  ClusterError,
-  type PeerId,
-  type Pin,
-  type Requester,
-} from '@cluster/interface'
+import type { UploadOwner } from '@cluster/account-service'
+import { type AddOptions, type BlockRef, type CidText, ClusterError, type Requester } from '@cluster/interface'
 import type { CID } from 'multiformats/cid'
 import type { AddDeps } from './deps.ts'
 import type { Imported, Outputs } from './outputs.ts'
 
 /** With `isDeclared`, the size is what a client's root block says, which may be false. */
 export type Root = { cid: CidText; size?: number; isDeclared?: boolean }
-
-/** The account that an upload belongs to. The administrators own only versions, under an empty name. */
-export interface UploadOwner {
-  readonly name: string
-  /** Peers that probably have most of the content. */
-  readonly preferred?: readonly PeerId[] | undefined
-  /** The most that the DAGs of the upload may contain. */
-  readonly bytesMax: number
-  /** Set if a refusal is likely. All results then wait for the commit, so that the refusal can have an HTTP status. */
-  readonly isAtLimit?: boolean
-  /** Throws if DAGs of this size are too large. */
-  assertFits(bytes: number): void
-  /** Called before each block is stored. Throws to stop the upload. */
-  onBlock(block: Uint8Array, cid: CID): void
-  /** Called for each root unless the client has sent all blocks. Throws if stored ones may not complete it. */
-  assertMayLeaveOut?(root: CidText): Promise<void>
-  /** The request that `pin` would meet. */
-  existing?(cid: string): Pin | undefined
-  /** Takes the place of the administrator's pin. The root of a CAR file has no size. */
-  pin(pin: Pin, root: Omit<Root, 'cid'>): Promise<Pinned | undefined> | Promise<void>
-}
-
-export interface Pinned {
-  /** The ID of a version. */
-  readonly version?: string
-  /** What a version of a backup has lost, if that is suspicious. */
-  readonly loss?: string
-  /** The request that is in effect, if the upload has met one. */
-  readonly merged: Pin | undefined
-}
 
 /** One request to add content. */
 export interface Job {

@@ -1,6 +1,7 @@
 import { ADMIN_ACCOUNT, type Operations } from '@cluster/interface'
+import { ipfsPathOf } from '@cluster/peer-kit'
 import { purgeAll } from '@cluster/replica'
-import { claimHandlers, ipfsPathOf, restorePins } from '../../claims/index.ts'
+import { claimHandlers, restorePins } from '../../claims/index.ts'
 import { contentHandlers } from '../../content/index.ts'
 import type { MembershipParts } from './membership.ts'
 import type { ServiceParts } from './services/services.ts'

@@ -1,6 +1,6 @@
+import { mayLearnOfAccounts } from '@cluster/account-service'
 import type { Informer } from '@cluster/interface'
 import { formerPin } from '@cluster/replica'
-import { mayLearnOfAccounts } from '../../accounts/index.ts'
 import { informersOf, ttlsOf } from '../../membership/monitor/informer/informers.ts'
 import { PubSubMonitor } from '../../membership/monitor/monitor.ts'
 import { BackupGuard } from '../../membership/peers/backup-guard.ts'

@@ -1,61 +1,64 @@
-import type { AccountServiceDeps } from '../../../accounts/deps.ts'
-import { AccountService } from '../../../accounts/index.ts'
-import { claimHandlers } from '../../../claims/index.ts'
-import type { MembershipParts } from '../membership.ts'
+import { AccountService, type AccountServiceDeps } from '@cluster/account-service'
+import { claimHandlers, isPastForMajority, type PinsDeps, planAllocation } from '../../../claims/index.ts'
+import { add, addBlocks, addCar, dagAt, entriesAt, fileAt } from '../../../content/index.ts'
+import { decodePing, RPC_PROTOCOL } from '../../../membership/peers/index.ts'
+import { conditionAskedBy } from '../../../status/index.ts'
+import type { ContentParts } from './content.ts'
 import type { ServiceInputs } from './inputs.ts'
 
-export function wireAccounts(
-  inputs: ServiceInputs,
-  {
-    placement,
-    status,
-    pins,
-    sites,
-    following,
-  }: Pick<AccountServiceDeps, 'placement' | 'status' | 'pins' | 'sites' | 'following'>,
-): AccountService {
-  const { self, version, clock, random, remote, isConnected, settings, logger, consensus, history } = inputs.common
-  const { credentials, peerSet, gate, pinset, gatedPinset, view, changes, policy, steadyClock } = inputs.common
-  const { capacity } = inputs.capacity
-  const { adminStates, monitor, peerNames, backupGuard } = inputs.membership
-  const { reader, sender, gatedTracker, watchedIpfs } = inputs.storage
-  const deps: AccountServiceDeps & Pick<MembershipParts, 'backupGuard'> = {
+type Services = Pick<AccountServiceDeps, 'placement' | 'status' | 'pins' | 'sites' | 'following'> &
+  Pick<ContentParts, 'addDeps' | 'filesDeps'> & { readonly pinsDeps: PinsDeps }
+
+export function wireAccounts(inputs: ServiceInputs, services: Services): AccountService {
+  const { placement, status, pins, sites, following, pinsDeps, addDeps, filesDeps } = services
+  const { self, version, clock, random, remote, settings, logger, consensus, history } = inputs.common
+  const { credentials, peerSet, gate, gatedPinset, policy, steadyClock, workers } = inputs.common
+  const { adminStates, monitor, backupGuard } = inputs.membership
+  const { reader, sender, watchedIpfs } = inputs.storage
+  return new AccountService({
     self,
     version,
+    rpcProtocol: RPC_PROTOCOL,
     state: gatedPinset,
     ipfs: watchedIpfs,
-    tracker: gatedTracker,
-    pinset,
-    view,
-    changes,
     settings,
     policy,
     consensus,
     peerSet,
     history,
     credentials,
-    capacity,
+    capacity: inputs.capacity.capacity,
     adminStates,
-    monitor,
-    peerNames,
     backupGuard,
-    isConnected,
     replicas: inputs.replication.replicas,
-    sender,
     reader,
     placement,
     status,
     pins,
     sites,
     following,
-    claims: (caller) => claimHandlers(deps, caller),
+    claims: {
+      handlersOf: (caller) => claimHandlers(pinsDeps, caller),
+      allocate: (...args) => planAllocation(pinsDeps, ...args),
+      isPastForMajority: (time) => isPastForMajority(pinsDeps, time),
+    },
+    content: {
+      add: (...args) => add(addDeps, ...args),
+      addCar: (...args) => addCar(addDeps, ...args),
+      addBlocks: (...args) => addBlocks(addDeps, ...args),
+      missingBlocks: (...args) => sender.missingBlocks(...args),
+      fileAt: (...args) => fileAt(filesDeps, ...args),
+      dagAt: (...args) => dagAt(filesDeps, ...args),
+      entriesAt: (...args) => entriesAt(filesDeps, ...args),
+    },
+    ipfsAddressesOf: (peer) => decodePing(monitor.latestOf('ping', peer)?.value).ipfsAddresses,
+    asksForCondition: (options) => conditionAskedBy(options) !== undefined,
     whenReadable: (options) => gate.pass(options),
     remote,
     random,
-    workers: inputs.common.workers,
+    workers,
     clock,
     steadyClock,
     logger,
-  }
-  return new AccountService(deps)
+  })
 }

@@ -1,6 +1,6 @@
+import { AccountStore } from '@cluster/account-service'
 import { ADMIN_ACCOUNT } from '@cluster/interface'
 import { createPublishing, type Publishing } from '@cluster/publishing'
-import { AccountStore } from '../../../accounts/index.ts'
 import { type AddDeps, add } from '../../../content/index.ts'
 import type { ServiceInputs } from './inputs.ts'
 

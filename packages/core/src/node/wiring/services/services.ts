@@ -1,5 +1,5 @@
+import type { AccountService } from '@cluster/account-service'
 import type { Publishing } from '@cluster/publishing'
-import type { AccountService } from '../../../accounts/index.ts'
 import type { Placement } from '../../../placement/index.ts'
 import type { StatusService } from '../../../status/index.ts'
 import { wireAccounts } from './accounts.ts'
@@ -30,7 +30,8 @@ export function wireServices(inputs: ServiceInputs): ServiceParts {
   const { pins, pinsDeps } = wirePins(inputs, { placement, status })
   const content = wireContent(inputs, { pins, placement })
   const publishing = wirePublishing(inputs, content.addDeps)
-  const accounts = wireAccounts(inputs, { placement, status, pins, sites: { of: publishing.sitesOf }, following })
+  const sites = { of: publishing.sitesOf }
+  const accounts = wireAccounts(inputs, { placement, status, pins, pinsDeps, sites, following, ...content })
   const collection = wireCollection(inputs, pins)
   return { ...members, ...history, placement, status, pins, pinsDeps, publishing, accounts, ...content, ...collection }
 }

@@ -1,4 +1,4 @@
-import type { AccountServiceDeps } from '../../../accounts/deps.ts'
+import type { AccountServiceDeps } from '@cluster/account-service'
 import { StatusService } from '../../../status/index.ts'
 import type { StatusDeps } from '../../../status/service.ts'
 import { SlowPeers } from '../../../status/slow-peers.ts'

@@ -9,10 +9,9 @@ import {
   PinKey,
   pinMarks,
 } from '@cluster/interface'
-import type { UploadOwner } from '../../content/index.ts'
-import { add } from '../../content/index.ts'
 import type { AccountDeps } from '../deps.ts'
 import { freshId, type Put } from '../plan.ts'
+import type { UploadOwner } from '../upload-owner.ts'
 import { AccountRequests } from './requests.ts'
 import { promptSources, type RunningBytes, upload } from './uploads.ts'
 
@@ -97,7 +96,7 @@ export const addWithToken = (
       requests,
       running,
       { addOptions: { ...addOptions, progress: false }, options },
-      (own, owner) => add(deps, limited, own, { ...options, owner: limitedOwner(owner, maxBytes) }),
+      (own, owner) => deps.content.add(limited, own, { ...options, owner: limitedOwner(owner, maxBytes) }),
     )
     yield* await Array.fromAsync(outputs)
   }

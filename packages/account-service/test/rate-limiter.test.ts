@@ -1,6 +1,6 @@
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { RateLimiter } from '../../src/accounts/rate-limiter.ts'
+import { RateLimiter } from '../src/rate-limiter.ts'
 
 /** Returns a limiter in which alice has used up her burst. */
 function exhausted(perSecond: number) {

@@ -7,7 +7,7 @@ import type { AccountRequests } from './requests.ts'
 export function accountClaims(requests: AccountRequests): ClaimHandlers {
   const { deps, name: account } = requests
   const store = withinScopes(requests, requestStore(requests))
-  const claims = deps.claims({ account, requests: store })
+  const claims = deps.claims.handlersOf({ account, requests: store })
   return {
     async *history(options = {}) {
       await requests.ready(options)
@@ -19,7 +19,7 @@ export function accountClaims(requests: AccountRequests): ClaimHandlers {
     },
     async *undo(operation, options = {}) {
       await requests.ready(options)
-      yield* deps.claims({ account, requests: withinQuota(deps, account, store) }).undo(operation, options)
+      yield* deps.claims.handlersOf({ account, requests: withinQuota(deps, account, store) }).undo(operation, options)
     },
     async *editPins(selection, edit, options = {}) {
       // The results list pins.

@@ -23,12 +23,12 @@ import {
   retentionOf,
   retentionText,
 } from '@cluster/interface'
-import { holdersOf } from '../../claims/index.ts'
-import type { Pinned } from '../../content/index.ts'
+import { holdersOf } from '@cluster/peer-kit'
 import { assertSameSource, marksOfUpload, onlyRenews, withVersionMarks } from '../backup-marks.ts'
 import { withoutFollowing } from '../following.ts'
 import { checkedPin, versionId } from '../plan.ts'
 import { isBackup, nextRetention, storedKeep } from '../retention.ts'
+import type { Pinned } from '../upload-owner.ts'
 import type { AccountRequests } from './requests.ts'
 import type { Sized } from './version-size.ts'
 

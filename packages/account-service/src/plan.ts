@@ -19,7 +19,6 @@ import {
 } from '@cluster/interface'
 import { multiaddrFromBytes, multiaddrToBytes } from '@cluster/interface/forms'
 import { assertIsContent, isPast, recordOfClaim } from '@cluster/peer-kit'
-import { planAllocation } from '../claims/index.ts'
 import type { AccountDeps } from './deps.ts'
 
 /** Every peer stores and indexes a request, whatever the size of its content. */
@@ -138,7 +137,7 @@ export async function place(
   // A holder that is away could not confirm the request. It keeps its allocation, since the log merges them.
   const present = current.filter((peer) => placement.isUp(peer) || !deps.adminStates.has('maintenance', peer))
   const hints = { ...options, preferred }
-  const { allocations, gained, size } = await planAllocation(deps, request, present, hints).catch(withoutPeers)
+  const { allocations, gained, size } = await deps.claims.allocate(request, present, hints).catch(withoutPeers)
   if (options.isDryRun) return allocations
   placement.reserve(gained, size)
   if (stored !== undefined) versions.intend(stored, allocations)

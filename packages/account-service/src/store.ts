@@ -18,7 +18,6 @@ import {
 } from '@cluster/interface'
 import { accountRows, assertWritable, type WritableDeps } from '@cluster/peer-kit'
 import type { Capacity } from '@cluster/replica'
-import type { BackupGuard } from '../membership/peers/index.ts'
 
 /** Limits for one proposal. They are below those of the RPC and of raft, even if every character takes three bytes. */
 const COMMANDS_MAX = 250
@@ -29,7 +28,7 @@ export interface AccountStoreDeps extends WritableDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly capacity: Pick<Capacity, 'assertStateRoom'>
   /** Absent in the parts that write no requests. */
-  readonly backupGuard?: Pick<BackupGuard, 'assertMaySave'>
+  readonly backupGuard?: { assertMaySave(options: { readonly namesPeers: boolean } & AbortOptions): Promise<void> }
 }
 
 type BeforeCommit = (commands: readonly Command[], options: AbortOptions) => Promise<void>

@@ -1,7 +1,7 @@
 import { bytesFreedBy, type StoredRequest, scanRequests } from '@cluster/accounts'
 import { type AbortOptions, ClusterError } from '@cluster/interface'
-import type { UploadOwner } from '../../content/index.ts'
 import type { AccountStore } from '../store.ts'
+import type { UploadOwner } from '../upload-owner.ts'
 
 /** For an account with more requests, its total usage stands in for the size of the largest. */
 const SCANNED_MAX = 1_000

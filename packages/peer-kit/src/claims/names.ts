@@ -1,6 +1,7 @@
 /** Resolves the names of pins from this peer's state, in both consensus modes. */
 
 import { queryRequests, Tables } from '@cluster/accounts'
+import type { Clock, ConsensusSession, StateReader } from '@cluster/interface'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
@@ -17,11 +18,16 @@ import {
   PinType,
   pinToRead,
 } from '@cluster/interface'
-import { Cached, CLOCK_STEP_MS, costlyTtl, isAhead, ownPins } from '@cluster/peer-kit'
 import { isPart } from '@cluster/pinset'
-import type { WriteDeps } from './deps.ts'
+import { Cached, costlyTtl } from '../cached.ts'
+import { ownPins } from '../own-pins.ts'
+import { CLOCK_STEP_MS, isAhead } from '../time.ts'
 
-type Deps = Pick<WriteDeps, 'state' | 'consensus'>
+interface Deps {
+  readonly state: StateReader
+  readonly consensus: Pick<ConsensusSession, 'accountLog'>
+  readonly clock: Clock
+}
 
 /** More than a name can have versions, so failed ones cannot hide the current pin. */
 const NEWEST_MAX = 250
@@ -85,7 +91,7 @@ export async function ipfsPathOf(deps: Deps, account: string, path: string, opti
 }
 
 /** Whether any pin or version has a place in the future, from a wrong clock. */
-async function isAnyAhead({ state, consensus, clock }: WriteDeps): Promise<boolean> {
+async function isAnyAhead({ state, consensus, clock }: Deps): Promise<boolean> {
   const rows = consensus.accountLog?.rows
   if (rows !== undefined && isAhead(new Tables(rows).usage(ADMIN_ACCOUNT).latest, clock)) return true
   for (const criteria of [{ since: nanosOf(clock.now() + CLOCK_STEP_MS) }, MARKED_AHEAD])
@@ -94,14 +100,14 @@ async function isAnyAhead({ state, consensus, clock }: WriteDeps): Promise<boole
   return false
 }
 
-const anyAheadOfPeer = new WeakMap<WriteDeps['state'], Cached<boolean>>()
+const anyAheadOfPeer = new WeakMap<StateReader, Cached<boolean>>()
 
 /**
  * Gives a pin an exact place in its name, if its time in whole seconds would not make it the newest. Pins by CID come
  * by the thousand, so their names are looked up only after a wrong clock, and those of one second stay tied.
  */
 export async function asNewestOfName(
-  deps: WriteDeps,
+  deps: Deps,
   pin: Pin,
   options: { readonly isUpload?: boolean | undefined } & AbortOptions,
 ): Promise<Pin> {

@@ -5,8 +5,8 @@ import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { Compared, Comparison, RemotePeers } from '@cluster/peer-kit/rpc'
 import { within } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
-import type { Placement } from '../placement/index.ts'
 import { differenceOf } from './difference.ts'
+import type { Placement } from './ports.ts'
 
 /** Only a hung peer takes this long: a first version with millions of blocks takes minutes. */
 const TIMEOUT_MS = 3_600_000

@@ -49,7 +49,6 @@ import {
   pinOfRequest,
 } from '@cluster/peer-kit'
 import { assertPublishable, checkNewLink } from '@cluster/publishing'
-import { decodePing } from '../../membership/peers/index.ts'
 import { accountOf } from '../admin.ts'
 import { marksOfRollback } from '../backup-marks.ts'
 import type { AccountDeps } from '../deps.ts'
@@ -213,10 +212,10 @@ export class AccountRequests implements RequestApi {
   }
 
   delegates(max: number): readonly (readonly MultiaddrText[])[] {
-    const { monitor, peerSet, placement } = this.deps
+    const { peerSet, placement, ipfsAddressesOf } = this.deps
     const all = peerSet.storagePeers()
     const peers = all.length <= max ? all : [...new Set([...placement.bestCandidates(max), ...all])].slice(0, max)
-    return peers.map((peer) => decodePing(monitor.latestOf('ping', peer)?.value).ipfsAddresses)
+    return peers.map(ipfsAddressesOf)
   }
 
   /** Plans the request that `ClusterApi.pin` maintains. `allocations` are those of an upload. */

@@ -16,7 +16,6 @@ import {
   pinOfRequest,
   plausibleTimes,
 } from '@cluster/peer-kit'
-import { isPastForMajority } from '../../claims/index.ts'
 import type { AccountDeps } from '../deps.ts'
 import { isLeader } from './watcher.ts'
 
@@ -43,7 +42,9 @@ export function addRequestCleanup(deps: AccountDeps): void {
 async function removeExpired(deps: AccountDeps, options: AbortOptions): Promise<void> {
   const { store, steadyClock } = deps
   for await (const chunk of expiredRequests(store.rows, steadyClock.now(), options)) {
-    const due = chunk.filter(({ expiresAt }) => expiresAt !== undefined && isPastForMajority(deps, nanosOf(expiresAt)))
+    const due = chunk.filter(
+      ({ expiresAt }) => expiresAt !== undefined && deps.claims.isPastForMajority(nanosOf(expiresAt)),
+    )
     const removals = due.map(({ account, id, expiresAt }): Command => {
       const operation = formatOperation(newOperation(deps, 'expire'))
       return { type: 'remove', account, id, ifExpiresAt: expiresAt, operation }
@@ -56,7 +57,7 @@ async function removeExpired(deps: AccountDeps, options: AbortOptions): Promise<
 
 async function purgeTokens(deps: AccountDeps, options: AbortOptions): Promise<void> {
   const { store, steadyClock } = deps
-  const isPast = (time: number) => time <= steadyClock.now() && isPastForMajority(deps, nanosOf(time))
+  const isPast = (time: number) => time <= steadyClock.now() && deps.claims.isPastForMajority(nanosOf(time))
   for await (const tokens of scanTemporaryTokens(store.rows, undefined, options)) {
     const ids = tokens.flatMap(({ id, expiresAt = 0 }) => (isPast(expiresAt + TOKEN_RETENTION_MS) ? id : []))
     if (ids.length > 0) await store.commit({ type: 'purge', ids }, options)

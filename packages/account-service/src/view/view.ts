@@ -18,11 +18,7 @@ import {
 } from '@cluster/interface'
 import { missingScope, type Operation, withRefusals } from '@cluster/interface/api'
 import { parseCid } from '@cluster/interface/forms'
-import { catchUpIfNew, pinOfRequest } from '@cluster/peer-kit'
-import { ipfsPathOf, resolveName } from '../../claims/index.ts'
-import { add, addBlocks, addCar, dagAt, entriesAt, fileAt } from '../../content/index.ts'
-import { RPC_PROTOCOL } from '../../membership/peers/index.ts'
-import { conditionAskedBy } from '../../status/index.ts'
+import { catchUpIfNew, ipfsPathOf, pinOfRequest, resolveName } from '@cluster/peer-kit'
 import { PEER_NAME, statusOfRequest, TRACKER_STATUSES } from '../shapes.ts'
 import { accountClaims } from './claims.ts'
 import type { RequestFeed } from './events.ts'
@@ -54,7 +50,7 @@ function accountHandlers(requests: AccountRequests, feed: RequestFeed, running: 
     clusterPeersAddresses: [],
     version,
     commit: '',
-    rpcProtocolVersion: RPC_PROTOCOL,
+    rpcProtocolVersion: deps.rpcProtocol,
     error: '',
     ipfs: { id: undefined, addresses: [], error: '' },
     peername: PEER_NAME,
@@ -76,19 +72,22 @@ function accountHandlers(requests: AccountRequests, feed: RequestFeed, running: 
     changes: (options = {}) => feed.read(requests, options),
     add: (sources, addOptions, options = {}) =>
       upload(requests, running, { addOptions, options }, (own, owner) =>
-        add(deps, promptSources(sources, deps.clock), own, { ...options, owner }),
+        deps.content.add(promptSources(sources, deps.clock), own, { ...options, owner }),
       ),
     addCar: (car, addOptions, options = {}) =>
       upload(requests, running, { addOptions, options }, (own, owner) =>
-        addCar(deps, prompt(car, deps.clock), own, { ...options, owner: decodableOnly(owner, 'the CAR file') }),
+        deps.content.addCar(prompt(car, deps.clock), own, { ...options, owner: decodableOnly(owner, 'the CAR file') }),
       ),
     async missingBlocks(blocks, options = {}) {
       await requests.ready(options)
-      return deps.mustSendAll.has(name) ? blocks.map(({ cid }) => cid) : deps.sender.missingBlocks(blocks, options)
+      return deps.mustSendAll.has(name) ? blocks.map(({ cid }) => cid) : deps.content.missingBlocks(blocks, options)
     },
     addBlocks: (parts, addOptions, options = {}) =>
       upload(requests, running, { addOptions, options }, (own, owner) =>
-        addBlocks(deps, prompt(parts, deps.clock), own, { ...options, owner: decodableOnly(owner, 'the upload') }),
+        deps.content.addBlocks(prompt(parts, deps.clock), own, {
+          ...options,
+          owner: decodableOnly(owner, 'the upload'),
+        }),
       ),
   }
 }
@@ -121,7 +120,7 @@ function reads(requests: AccountRequests): Pick<ClusterApi, 'pins' | 'pinGet' | 
   return {
     async *pins(filter, options = {}) {
       // Replica counts describe the combined pin, which others may have a share in.
-      if (conditionAskedBy(options) !== undefined) throw lacking('admin')
+      if (deps.asksForCondition(options)) throw lacking('admin')
       for await (const chunk of listed(options))
         if (filter === 0 || (filter & PinType.data) !== 0)
           yield chunk.map(({ request, names }) => withNamedPins(pinOfRequest(request), names))
@@ -212,11 +211,11 @@ function downloads(requests: AccountRequests): Pick<ClusterApi, 'resolveName' | 
       await requests.ready(options)
       return resolveName(deps, requests.name, [name], options)
     },
-    fileAt: async (path, options) => fileAt(deps, await ownPath(path, options), options),
-    dagAt: async (path, options) => dagAt(deps, await ownPath(path, options), options),
+    fileAt: async (path, options) => deps.content.fileAt(await ownPath(path, options), options),
+    dagAt: async (path, options) => deps.content.dagAt(await ownPath(path, options), options),
     async *entriesAt(path, options) {
       const base = options?.base === undefined ? undefined : await ownPath(options.base, options)
-      yield* entriesAt(deps, await ownPath(path, options), { ...options, base })
+      yield* deps.content.entriesAt(await ownPath(path, options), { ...options, base })
     },
   }
 }

@@ -3,8 +3,8 @@ import { type AbortOptions, ADMIN_ACCOUNT, type PeerId, type Pin, PinType, type 
 import { isRaw, isSizedByRoot } from '@cluster/peer-kit'
 import type { Progress, ProgressQuestion } from '@cluster/peer-kit/rpc'
 import { within } from '@cluster/runtime'
-import type { Inquiry } from '../../holdings/inquiry.ts'
 import type { AccountDeps } from '../deps.ts'
+import type { Inquiry } from '../ports.ts'
 import { ageOf } from './request-age.ts'
 
 const TIMEOUT_MS = 5_000
