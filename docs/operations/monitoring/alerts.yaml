@@ -315,6 +315,15 @@ groups:
           summary: "{{ $labels.instance }}: A webhook endpoint has responded with status 410, so a peer only queues its events."
           description: "Remove the endpoint from `cluster.webhooks`, or run `ipfs-cluster-ctl config reload` on that peer to enable it again."
           runbook_url: docs/operations/runbook.md#clusterwebhookdisabled
+      - alert: ClusterWorkerFailing
+        expr: |-
+          ipfscluster_condition{name="ClusterWorkerFailing"} == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: A background task of a peer, such as expiring pins or collecting garbage, has failed three times in a row."
+          description: "Remove the cause that the error names; the task is retried by itself. The log of that peer has the first error in full. If the cause is unclear, restart the peer, and report a bug."
+          runbook_url: docs/operations/runbook.md#clusterworkerfailing
       - alert: ClusterDown
         expr: |-
           last_over_time(job:ipfscluster_up:sum[7d]) unless job:ipfscluster_up:sum > 0
