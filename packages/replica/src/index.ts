@@ -20,7 +20,6 @@ export { Adoption } from './adoption/adoption.ts'
 export { adoptionStore } from './adoption/folder-store.ts'
 export { checkRepository, recordRepository } from './adoption/repository.ts'
 export type { AdoptionStore, Orphans } from './adoption/store.ts'
-export type { Collections } from './blocks/index.ts'
 export {
   BlockReader,
   BlockSender,
@@ -69,6 +68,7 @@ export {
   type TemporaryStore,
 } from './history/stores.ts'
 export { historyPage } from './history/sync.ts'
+export type { Hold, HoldReason, HoldSource, Holds, ListOptions, LookUpOptions } from './holds.ts'
 export { defaultTrackerConfig, type TrackerConfig } from './tracker/config.ts'
 export type { ControlledTracker } from './tracker/controlled-tracker.ts'
 export type { PinNeeds, Retention, TrackerDeps, UnpinOptions } from './tracker/deps.ts'

@@ -13,17 +13,23 @@ import {
 import { assertWritable } from '@cluster/peer-kit'
 import type { LocalOption, RemotePeers } from '@cluster/peer-kit/rpc'
 import { callWhileResponsive, collectGarbageOn } from '@cluster/peer-kit/rpc'
-import { type AutoGc, type CollectDeps, type CollectOptions, collectBlocks } from '../holds/index.ts'
+import type { History } from '@cluster/replica'
+import { type CollectDeps, type CollectionKind, collectBlocks } from '../holds/index.ts'
 import type { OwnIdentity, PeerNames } from '../membership/peers/index.ts'
 
 export interface GcDeps extends CollectDeps {
+  readonly self: PeerId
+  readonly history: Pick<History, 'gracePeriods'>
   readonly identity: OwnIdentity
   readonly consensus: Pick<ConsensusSession, 'divergence'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly remote: Pick<RemotePeers, 'repoGcLocal' | 'repoGcForced' | 'version'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
   readonly capacity: CollectDeps['capacity'] & { readonly own: { readonly heldBytes: number | undefined } }
-  readonly autoGc?: Pick<AutoGc, 'beginCollection'> | undefined
+}
+
+interface CollectOptions extends AbortOptions {
+  readonly isForced?: boolean
 }
 
 /**
@@ -86,42 +92,8 @@ async function collectOn(deps: GcDeps, peer: PeerId, options: CollectOptions): P
 }
 
 /** Collects garbage on this peer. A failure is reported in the result. */
-export async function collectLocalGarbage(
-  deps: GcDeps,
-  { isAutomatic = false, ...options }: { readonly isAutomatic?: boolean } & CollectOptions = {},
-): Promise<RepoGc> {
-  const { self, identity } = deps
-  assertNotDiverged(deps.consensus.divergence())
-  const keys: GcKey[] = []
-  let more = 0
-  let error = ''
-  const bytes: Pick<RepoGc, 'freedBytes' | 'heldBytes'> = {}
-  const onFreed = isAutomatic ? undefined : (freedBytes: number) => void Object.assign(bytes, { freedBytes })
-  try {
-    const collection = deps.autoGc?.beginCollection({ ...options, isAutomatic })
-    for await (const key of collectBlocks(deps, { ...options, spare: collection?.spare, onFreed })) {
-      if (keys.length < KEYS_MAX) keys.push(key)
-      else {
-        more++
-        error ||= key.error
-      }
-    }
-    await collection?.end()
-    const { heldBytes } = deps.capacity.own
-    if (heldBytes !== undefined && (await holdsRemovedPins(deps, options))) bytes.heldBytes = Math.round(heldBytes)
-  } catch (err) {
-    options.signal?.throwIfAborted()
-    error = errorText(err)
-  }
-  return {
-    peer: self,
-    peername: identity.current.peername,
-    keys,
-    more,
-    error,
-    ...bytes,
-    ...(options.isForced && { isForced: true }),
-  }
+export async function collectLocalGarbage(deps: GcDeps, options: CollectOptions = {}): Promise<RepoGc> {
+  return (await collectHere(deps, options.isForced ? 'forced' : 'manual', options)).result
 }
 
 /**
@@ -130,13 +102,34 @@ export async function collectLocalGarbage(
  */
 export async function collectUnattended(
   deps: GcDeps,
-  options: { readonly isFull?: boolean } & AbortOptions,
+  { isFull = true, ...options }: { readonly isFull?: boolean } & AbortOptions,
 ): Promise<readonly CidText[]> {
-  const kept: CidText[] = []
-  const onKept = (cid: CidText) => kept.push(cid)
-  const { error } = await collectLocalGarbage(deps, { isFull: true, ...options, isAutomatic: true, onKept })
-  if (error !== '') throw new Error(error)
+  const { result, kept } = await collectHere(deps, isFull ? 'full' : 'automatic', options)
+  if (result.error !== '') throw new Error(result.error)
   return kept
+}
+
+async function collectHere(deps: GcDeps, kind: CollectionKind, { signal }: AbortOptions) {
+  const options = signal ? { signal } : {}
+  assertNotDiverged(deps.consensus.divergence())
+  const keys: GcKey[] = []
+  const result: RepoGc = { peer: deps.self, peername: deps.identity.current.peername, keys, more: 0, error: '' }
+  if (kind === 'forced') result.isForced = true
+  const onKey = (key: GcKey) => {
+    if (keys.length < KEYS_MAX) return void keys.push(key)
+    result.more++
+    result.error ||= key.error
+  }
+  try {
+    const { unconfirmed, freedBytes } = await collectBlocks(deps, kind, { ...options, onKey })
+    if (freedBytes !== undefined) result.freedBytes = freedBytes
+    const { heldBytes } = deps.capacity.own
+    if (heldBytes !== undefined && (await holdsRemovedPins(deps, options))) result.heldBytes = Math.round(heldBytes)
+    return { result, kept: unconfirmed }
+  } catch (err) {
+    signal?.throwIfAborted()
+    return { result: { ...result, error: errorText(err) }, kept: [] }
+  }
 }
 
 /** The size of the held content is measured in the background, and may be from before a purge or an undo. */

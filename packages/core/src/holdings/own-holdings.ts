@@ -2,7 +2,7 @@ import type { AbortOptions, CidText, PeerId, Pin, PinInfo } from '@cluster/inter
 import { hasRoot } from '@cluster/peer-kit/ipfs'
 import type { ContentRequest, Progress, ProgressQuestion, ReadRequest, ReadResult } from '@cluster/peer-kit/rpc'
 import { HOLDINGS, ORPHANS_MAX } from '@cluster/peer-kit/rpc'
-import type { Collections, ControlledTracker, Orphans, ReplicaChecker } from '@cluster/replica'
+import type { ControlledTracker, Holds, Orphans, ReplicaChecker } from '@cluster/replica'
 import { mapInParallel } from '@cluster/runtime/parallel'
 import { type ProgressDeps, progressOf } from './progress.ts'
 
@@ -10,7 +10,7 @@ export const LOOKUP_CONCURRENCY = 4
 
 export interface OwnHoldingsDeps extends ProgressDeps {
   readonly tracker: ProgressDeps['tracker'] & Pick<ControlledTracker, 'holding'>
-  readonly collections: Pick<Collections, 'protect'>
+  readonly holds: Pick<Holds, 'protect'>
   readonly orphans: Orphans | undefined
   readonly links: { connectTo(peer: PeerId): Promise<unknown> }
   readonly hasContentToHandOver: (pin: Pin, options: AbortOptions) => Promise<boolean>
@@ -64,8 +64,8 @@ export class OwnHoldings {
    * delete them afterwards.
    */
   async hasContent({ isDryRun, ...content }: ContentRequest, options: AbortOptions): Promise<boolean> {
-    const { collections, checker } = this.#deps
-    if (!isDryRun) await collections.protect(content, options)
+    const { holds, checker } = this.#deps
+    if (!isDryRun) await holds.protect({ root: content.cid, depth: content.maxDepth, reason: 'undo' }, options)
     const how = { depth: 'whole', priority: 'verify', client: 'undo', failsIfIdle: true } as const
     const { verdict } = await checker.check(content, { ...options, ...how })
     return verdict === 'intact'

@@ -8,7 +8,8 @@ import {
 } from '@cluster/interface'
 import { isAhead } from '@cluster/peer-kit'
 import { type IpfsPort, isPinnedRecursively, isRootPinned } from '@cluster/peer-kit/ipfs'
-import type { AutoGcState, GracePeriod, History } from '@cluster/replica'
+import type { AutoGcState, GracePeriod, History, Hold, HoldSource } from '@cluster/replica'
+import { type CollectionKind, yieldsTo } from './rules.ts'
 
 /** A collection walks all pins, so removals wait for each other, and share this many collections per grace period. */
 const COLLECTIONS_PER_PERIOD = 8
@@ -30,15 +31,18 @@ function afterOnePeriod({ clock, gracePeriodMs }: AutoGcDeps): AutoGcState {
 }
 
 /**
- * Says when an automatic collection is due, and what it spares (docs/internals/content.md#automatic-collection).
+ * Says when an automatic collection is due, and holds what it must spare (docs/internals/content.md#automatic-collection).
  *
  * Invariant: a root has a grace period on disk before its pin or lease is removed. That period stays recorded until a
  * collection is scheduled for it, so the root never gets a second one.
  */
-export class AutoGc {
+export class AutoGc implements HoldSource {
+  readonly reasons = ['grace-period', 'unknown-age'] as const
   readonly #deps: AutoGcDeps
   /** Counts the calls of `#schedule`. */
   #scheduled = 0
+  /** When the last collection that spares content has begun. It keeps what was held then. */
+  #begunAt = 0
 
   private constructor(deps: AutoGcDeps) {
     this.#deps = deps
@@ -108,29 +112,51 @@ export class AutoGc {
     return notBefore <= now && dueAt <= overdue
   }
 
+  async *list(): AsyncGenerator<readonly Hold[]> {
+    const { history } = this.#deps
+    await history.flush()
+    for await (const chunk of history.gracePeriods.list())
+      yield chunk.flatMap(([root, { until }]) =>
+        until > this.#begunAt ? { root, depth: -1, reason: 'grace-period', until } : [],
+      )
+  }
+
+  peek(root: CidText): Hold | undefined {
+    const { history, steadyClock } = this.#deps
+    const { until = 0 } = history.gracePeriods.get(root) ?? {}
+    const { notBefore = 0 } = this.#state
+    if (Math.max(until, notBefore) <= steadyClock.now()) return undefined
+    return {
+      root,
+      depth: -1,
+      reason: until < notBefore ? 'unknown-age' : 'grace-period',
+      until: Math.max(until, notBefore),
+    }
+  }
+
   /**
-   * Call this before a collection, and `end` once that has succeeded. Throws GC_MUST_WAIT for an automatic collection
-   * that would have to spare every block.
+   * Call this before a collection, and the result once that has succeeded. Throws GC_MUST_WAIT for a collection that
+   * would have to spare every block.
    */
-  beginCollection({ isAutomatic, ...options }: { readonly isAutomatic: boolean } & AbortOptions) {
+  beginCollection(kind: CollectionKind, options: AbortOptions): () => Promise<void> {
     const { history, steadyClock, logger } = this.#deps
     const now = steadyClock.now()
-    if (isAutomatic && now < (this.#state.notBefore ?? now)) {
+    if (!yieldsTo('unknown-age', kind) && now < (this.#state.notBefore ?? now)) {
       const why =
         'this peer does not know when its unpinned blocks were removed, and keeps them for removal_grace_period. `ipfs-cluster-ctl ipfs gc` deletes them now'
       throw new ClusterError('GC_MUST_WAIT', { why })
     }
+    if (!yieldsTo('grace-period', kind)) this.#begunAt = now
     const scheduled = this.#scheduled
     // A root that is still stored may have been unpinned during the collection.
     const isCollected = async (cid: CidText, { until }: GracePeriod) =>
-      (until <= now || !isAutomatic) && !(await this.#isStored(cid, options))
-    const end = async () => {
+      (until <= now || yieldsTo('grace-period', kind)) && !(await this.#isStored(cid, options))
+    return async () => {
       history.autoGc = scheduled === this.#scheduled ? {} : { dueAt: this.#state.dueAt }
       await history.grace
         .forgetUnpinned(isCollected, options)
         .catch((err: unknown) => logger.warn('cannot end the grace periods of collected content', { err }))
     }
-    return { spare: isAutomatic ? () => this.#rootsKeptAfter(now) : undefined, end }
   }
 
   get #state(): AutoGcState {
@@ -144,12 +170,5 @@ export class AutoGc {
 
   async #isStored(cid: CidText, options: AbortOptions): Promise<boolean> {
     return !(await this.#deps.ipfs.blockSizes([cid], options)).includes(undefined)
-  }
-
-  async *#rootsKeptAfter(now: number): AsyncGenerator<CidText> {
-    const { history } = this.#deps
-    await history.flush()
-    for await (const chunk of history.gracePeriods.list())
-      for (const [cid, { until }] of chunk) if (until > now) yield cid
   }
 }

@@ -9,19 +9,17 @@ import {
   isClusterError,
   type Logger,
   pinOf,
+  type StateReader,
 } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import type { IpfsPort, IpfsRemoval } from '@cluster/peer-kit/ipfs'
 import type { BlockReader, BlockStore, ControlledTracker, ReplicaChecker } from '@cluster/replica'
 import { within } from '@cluster/runtime'
-import type { Survey } from '../holdings/survey.ts'
-import { blocksOfLostPins, type LostPinsDeps } from './lost-pins.ts'
-import {
-  blocksOfWholeShards,
-  type UnconfirmedDeps,
-  type UnconfirmedOptions,
-  unconfirmedBlocks,
-} from './unconfirmed-blocks.ts'
+import type { AutoGc } from './auto-gc.ts'
+import { blockDeps, compareStage, depsIn, formerSpared, report } from './former/compare.ts'
+import { CollectionPlan, type PlanDeps } from './plan.ts'
+import type { CollectionHolds, HoldRegistry } from './registry.ts'
+import { type CollectionKind, yieldsTo } from './rules.ts'
 
 /** How long a collection waits for the running unpins, whose blocks it is expected to free. */
 const UNPINS_WAIT_MS = 10_000
@@ -29,88 +27,117 @@ const UNPINS_WAIT_MS = 10_000
 const SIZE_WAIT_MS = 5_000
 const LOGGED_CIDS_MAX = 100
 
-export interface CollectDeps extends UnconfirmedDeps, LostPinsDeps {
+export interface CollectDeps extends PlanDeps {
+  readonly holds: Pick<HoldRegistry, 'add' | 'beginCollection' | 'isExclusive'>
+  readonly state: Pick<StateReader, 'get'>
   readonly policy: ConsensusPolicy
   readonly pins: { pinClusterDags(options: AbortOptions): Promise<void> }
   readonly tracker: Pick<ControlledTracker, 'awaitRunning' | 'pause' | 'pinLocalContent'>
-  readonly store: Pick<BlockStore, 'beginCollection' | 'collections' | 'hold'>
+  readonly store: Pick<BlockStore, 'beginCollection' | 'leaseNodes' | 'whenRecovered'>
+  readonly autoGc?: Pick<AutoGc, 'beginCollection'> | undefined
   readonly reader: Pick<BlockReader, 'copiesOf'>
-  readonly checker: Pick<ReplicaChecker, 'hasAllBlocks' | 'repair'>
+  readonly checker: Pick<ReplicaChecker, 'repair'>
   readonly capacity: { room(options: AbortOptions): Promise<number> }
   readonly ipfs: IpfsPort & Pick<IpfsRemoval, 'repoGc'>
   readonly clock: Clock
   readonly logger: Logger
 }
 
-export interface CollectOptions extends AbortOptions, Pick<UnconfirmedOptions, 'onKept'>, Pick<GcOptions, 'spare'> {
-  /** Set if the disk is full, probably with the blocks of a pin that was too large for it. Those are then deleted, as are interrupted uploads. */
-  readonly isFull?: boolean
-  /** Also deletes the blocks of pins that have no confirmed replica, and of interrupted uploads. */
-  readonly isForced?: boolean
-  /** Called at the end with the number of bytes by which the repository has shrunk, if IPFS tells its size. */
-  readonly onFreed?: ((bytes: number) => void) | undefined
+export interface Collected {
+  /** See `CollectionPlan`. */
+  readonly unconfirmed: readonly CidText[]
+  /** The number of bytes by which `ipfs gc` has shrunk the repository, if IPFS tells its size. */
+  readonly freedBytes: number | undefined
 }
 
 /**
- * Deletes the blocks that no pin or upload needs (docs/internals/content.md#garbage-collection). If any step before that fails,
+ * Deletes the blocks that nothing holds (docs/internals/content.md#garbage-collection). If any step before that fails,
  * nothing is deleted. Pins and uploads wait only while a node collects that cannot do so concurrently.
  */
-export async function* collectBlocks(
+export async function collectBlocks(
   deps: CollectDeps,
-  { isFull = false, isForced, spare, onFreed, ...options }: CollectOptions,
-): AsyncIterable<GcKey> {
-  const { tracker, store, ipfs, policy, clock } = deps
+  kind: CollectionKind,
+  { onKey, ...options }: { readonly onKey: (key: GcKey) => void } & AbortOptions,
+): Promise<Collected> {
+  const { holds, tracker, store, ipfs, autoGc } = deps
+  const startedAt = depsIn(blockDeps, holds).steadyClock.now()
+  const onCollected = autoGc?.beginCollection(kind, options)
   // While IPFS rebuilds its index, the steps below would take stored content for missing, and leave it unprotected.
-  const indexVersion = await ipfs.indexVersion({ ...options, waits: isForced })
+  const indexVersion = await ipfs.indexVersion({ ...options, waits: kind === 'forced' })
   await ipfs.awaitCollectable(tracker, options)
+  await store.whenRecovered(options)
   using held = new DisposableStack()
-  const collection = held.use(await store.beginCollection(options))
+  const collection = held.use(await holds.beginCollection(kind, options))
+  const plan = await planCollection(deps, collection, held, options)
+  const before = kind === 'manual' || kind === 'forced' ? await repoSize(deps, options) : undefined
+  let after: Promise<number | undefined> | undefined
+  const measure = () => (after ??= before === undefined ? undefined : repoSize(deps, options))
+  const onSwept = () => {
+    // Nothing is paused for a concurrent collection, and the next one must wait until it has freed its space.
+    if (collection.takeAdded !== undefined) return
+    // Measured before writes resume.
+    void measure()
+    held.dispose()
+  }
+  for await (const key of sweep(deps, collection, plan, startedAt, { ...options, indexVersion, onSwept })) onKey(key)
+  const left = await measure()
+  held.dispose()
+  await onCollected?.()
+  const freedBytes = before === undefined || left === undefined ? undefined : Math.max(before - left, 0)
+  return { unconfirmed: plan.unconfirmed, freedBytes }
+}
+
+/** Pins what the pinset needs, and reads the holds. What it pauses for that stays so until `held` is disposed of. */
+async function planCollection(
+  deps: CollectDeps,
+  collection: CollectionHolds,
+  held: DisposableStack,
+  options: AbortOptions,
+): Promise<CollectionPlan> {
+  const { holds, tracker, store, ipfs, policy, capacity, clock } = deps
+  const uploads = held.use(store.beginCollection())
   const pauseAndPin = async () => {
     const resume = await ipfs.pauseForCollection(tracker, options)
     held.defer(resume)
-    const onRunning = (cid: CidText) => store.collections.keep({ cid, maxDepth: -1 })
-    return { resume, unpinned: await tracker.pinLocalContent({ ...options, onRunning }) }
+    const onRunning = (root: CidText) => holds.add({ root, depth: -1, reason: 'allocated' })
+    return { resume, listing: { ...options, unpinned: await tracker.pinLocalContent({ ...options, onRunning }) } }
   }
   await catchUpOrThrow(deps, options)
   await deps.pins.pinClusterDags(options)
   await within(clock, UNPINS_WAIT_MS, options, (to) => tracker.awaitRunning('unpins', to)).catch(() =>
     options.signal?.throwIfAborted(),
   )
-  const endsInterrupted = isFull || isForced === true || (await deps.capacity.room(options)) <= 0
-  await collection.endDueLeases({ ...options, endsInterrupted })
-  const survey = isForced || !policy.confirmsBeforeDeleting ? undefined : held.use(await deps.replicas.survey(options))
+  // Without room, any collection gives up the uploads that one on a full disk would.
+  const endsInterrupted = yieldsTo('interrupted-upload', collection.kind) || (await capacity.room(options)) <= 0
+  await uploads.endDueLeases({ ...options, endsInterrupted })
+  const { kind } = collection
+  report(
+    `${kind} leases`,
+    endsInterrupted ? ['interrupted-upload'] : [],
+    kind === 'full' || kind === 'forced',
+    yieldsTo('interrupted-upload', kind),
+  )
+  const { replicas } = depsIn(blockDeps, holds)
+  const survey =
+    kind === 'forced' || !policy.confirmsBeforeDeleting ? undefined : held.use(await replicas.survey(options))
+  const plan = new CollectionPlan(deps)
   let paused = await pauseAndPin()
-  // A paused tracker stays so, since a download would add blocks that this list lacks.
-  const unconfirmed = survey === undefined ? [] : await blocksToKeep(deps, survey, { ...options, isFull })
+  // A paused tracker stays so, since a download would add blocks that the plan lacks.
+  await compareStage(deps, plan, { ...paused.listing, kind, stage: 'paused', survey })
+  plan.assertPossible()
   // The steps above can take long, and more writes may have been announced meanwhile.
   if (!policy.sync.isSynced) {
     paused.resume()
     await catchUpOrThrow(deps, options)
     paused = await pauseAndPin()
   }
-  const keep = [...new Set([...unconfirmed, ...(await blocksOfWholeShards(deps, paused.unpinned, options))])]
-  const leased = await collection.holdWrites(options)
-  const onHold: GcOptions['onHold'] = (nodes, ended) =>
-    store.hold(
-      nodes.map(({ cid }) => ({ cid, links: [] })),
-      ended,
-    )
-  const recover = recovery(deps)
-  const before = onFreed && (await repoSize(deps, options))
-  let after: Promise<number | undefined> | undefined
-  const { takeNeeded } = collection
-  const onSwept = () => {
-    // Nothing is paused for a concurrent collection, and the next one must wait until it has freed its space.
-    if (takeNeeded !== undefined) return
-    // Measured before writes resume.
-    if (before !== undefined) after ??= repoSize(deps, options)
-    held.dispose()
-  }
-  const gcOptions = { ...options, onHold, onSwept, indexVersion, isForced, recover, spare, takeNeeded }
-  yield* sweep(deps, { keep, leased, unpinned: paused.unpinned }, gcOptions)
-  if (before === undefined) return
-  const left = await (after ?? repoSize(deps, options))
-  if (left !== undefined) onFreed?.(Math.max(before - left, 0))
+  await compareStage(deps, plan, { ...paused.listing, kind, stage: 'synced', survey })
+  if (holds.isExclusive) await uploads.holdWrites(options)
+  const leased = [...uploads.leased()]
+  for await (const chunk of collection.list('quiet', paused.listing))
+    for (const { root } of chunk) plan.leased.push(root)
+  report(`${kind} quiet`, leased.length > 0 ? ['upload'] : [], leased, plan.leased)
+  return plan
 }
 
 const repoSize = ({ ipfs, clock }: CollectDeps, options: AbortOptions): Promise<number | undefined> =>
@@ -119,18 +146,56 @@ const repoSize = ({ ipfs, clock }: CollectDeps, options: AbortOptions): Promise<
     () => undefined,
   )
 
+/** Executes a plan. No other code tells the connector of holds. */
 async function* sweep(
-  { ipfs, logger }: CollectDeps,
-  { keep, leased, unpinned }: Readonly<Record<'keep' | 'leased' | 'unpinned', readonly CidText[]>>,
-  gcOptions: GcOptions,
+  deps: CollectDeps,
+  collection: CollectionHolds,
+  { blocks, leased, roots }: CollectionPlan,
+  startedAt: number,
+  options: Pick<GcOptions, 'signal' | 'indexVersion' | 'onSwept'>,
 ): AsyncIterable<GcKey> {
+  const { ipfs, store, logger } = deps
+  const { kind, takeAdded } = collection
+  async function* spare() {
+    const [former, holds] = await Promise.all([
+      formerSpared(deps.holds, startedAt),
+      Array.fromAsync(collection.list('marked', { unpinned: [] })),
+    ])
+    const roots = holds.flat().map(({ root }) => root)
+    report(
+      `${kind} marked`,
+      roots.map(() => 'grace-period'),
+      former,
+      roots,
+    )
+    yield* former
+  }
+  report(
+    `${kind} spares`,
+    [],
+    deps.autoGc !== undefined && (kind === 'full' || kind === 'automatic'),
+    collection.reads('marked'),
+  )
+  const gcOptions: GcOptions = {
+    ...options,
+    isForced: kind === 'forced',
+    recover: recovery(deps),
+    spare: collection.reads('marked') ? spare : undefined,
+    takeNeeded: takeAdded && (() => takeAdded().map(({ root, depth }) => ({ cid: root, maxDepth: depth }))),
+    // The holds outlast the collection by themselves, so the nodes that stand for them end with it.
+    onHold: (nodes, ended) =>
+      store.leaseNodes(
+        nodes.map(({ cid }) => ({ cid, links: [] })),
+        ended,
+      ),
+  }
   try {
-    yield* ipfs.repoGc({ ...gcOptions, keep: [...keep, ...leased] })
+    yield* ipfs.repoGc({ ...gcOptions, keep: [...blocks, ...leased] })
   } catch (cause) {
-    if (keep.length === 0 || !isClusterError(cause, 'IPFS_NO_SPACE')) throw cause
+    if (blocks.size === 0 || !isClusterError(cause, 'IPFS_NO_SPACE')) throw cause
     if (gcOptions.isForced) {
       logger.warn('IPFS has no space to protect the shards that it has yet to pin, so `ipfs gc --force` deletes them', {
-        unpinned: unpinned.slice(0, LOGGED_CIDS_MAX),
+        unpinned: [...roots].slice(0, LOGGED_CIDS_MAX),
       })
       return yield* ipfs.repoGc({ ...gcOptions, keep: leased })
     }
@@ -158,26 +223,6 @@ function recovery({ state, checker, reader, logger }: CollectDeps): NonNullable<
     givenUp.add(pin)
     return undefined
   }
-}
-
-/** Throws GC_MUST_WAIT if there are any, and IPFS cannot keep them. */
-async function blocksToKeep(
-  deps: CollectDeps,
-  survey: Survey,
-  options: UnconfirmedOptions,
-): Promise<readonly CidText[]> {
-  const byPin = [...(await unconfirmedBlocks(deps, survey, options)), ...(await blocksOfLostPins(deps, options))]
-  const [cid] = byPin[0] ?? []
-  if (cid === undefined) return []
-  deps.ipfs.assertCanKeepBlocks(
-    `this peer may have the only copy of ${cid} or of a part of it, since no peer has confirmed a replica. \`ipfs gc --force\` deletes it`,
-  )
-  const blocks = byPin.flatMap(([, stored]) => stored)
-  deps.logger.info('garbage collection keeps the blocks of pins that have no confirmed replica', {
-    pins: byPin.length,
-    example: cid,
-  })
-  return blocks
 }
 
 /** Catches up with the log, which may contain pins written while this peer was offline. */

@@ -1,53 +1,56 @@
-import { type AbortOptions, type CidText, type Pin, pinOf } from '@cluster/interface'
+import type { AbortOptions, CidText } from '@cluster/interface'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { CidSet } from '@cluster/pinset'
-import type { Orphans } from '@cluster/replica'
-import { isPin, type Ledger } from '@cluster/replica'
-import { storedBlocks } from './unconfirmed-blocks.ts'
+import type { GracePeriod, History, Hold, HoldSource, Ledger, Orphans } from '@cluster/replica'
+import { isPin } from '@cluster/replica'
 
 export interface LostPinsDeps {
-  readonly history: {
-    readonly gracePeriods: {
-      listPinned(options: AbortOptions): AsyncIterable<readonly (readonly [CidText, Pick<Pin, 'maxDepth'>])[]>
-    }
-    flush(): Promise<void>
-  }
+  readonly history: Pick<History, 'gracePeriods' | 'flush'>
   readonly ledger: Pick<Ledger, 'get'>
-  readonly orphans: Orphans | undefined
-  readonly ipfs: Pick<IpfsPort, 'blockGet' | 'readBack' | 'pinLs' | 'isPrivate'>
+  readonly orphans: Pick<Orphans, 'list' | 'has'> | undefined
+  readonly ipfs: Pick<IpfsPort, 'pinLs' | 'isPrivate'>
 }
 
 /**
- * Returns the stored blocks of the content that this peer keeps outside the pinset, and whose pin IPFS has lost. The
- * tracker restores only the pins of the pinset, so nothing else protects them.
+ * Holds the content that this peer keeps outside the pinset, and whose pin IPFS has lost. The tracker restores only the
+ * pins of the pinset, so nothing else protects it.
  */
-export async function blocksOfLostPins(
-  deps: LostPinsDeps,
-  options: AbortOptions,
-): Promise<ReadonlyMap<CidText, readonly CidText[]>> {
-  const kept = new Map<CidText, readonly CidText[]>()
-  let pinned: CidSet | undefined
-  for await (const pin of keptOutsidePinset(deps, options)) {
-    pinned ??= await pinsInIpfs(deps, options)
-    const blocks = pinned.has(pin.cid) ? [] : await storedBlocks(deps.ipfs, pin, options)
-    if (blocks.length > 0) kept.set(pin.cid, blocks)
-  }
-  pinned?.clear()
-  return kept
-}
-
-async function* keptOutsidePinset(
-  { history, ledger, orphans, ipfs }: LostPinsDeps,
-  options: AbortOptions,
-): AsyncGenerator<Pin> {
-  await history.flush()
-  for await (const chunk of history.gracePeriods.listPinned(options))
-    for (const [cid, { maxDepth }] of chunk) if (isPin(await ledger.get(cid))) yield { ...pinOf(cid), maxDepth }
+export function lostPins({ history, ledger, orphans, ipfs }: LostPinsDeps): HoldSource {
+  const holdOf = (root: CidText, period?: GracePeriod): Hold => ({
+    root,
+    depth: period?.maxDepth ?? -1,
+    reason: 'lost-pin',
+    until: period?.until || undefined,
+  })
   // In any other node, an orphan without a pin is one that the operator has removed.
-  if (ipfs.isPrivate()) for await (const cid of orphans?.list(options) ?? []) yield pinOf(cid)
+  const ownOrphans = () => (ipfs.isPrivate() ? orphans : undefined)
+
+  async function* keptOutsidePinset(options: AbortOptions): AsyncGenerator<Hold> {
+    await history.flush()
+    for await (const chunk of history.gracePeriods.listPinned(options))
+      for (const [cid, period] of chunk) if (isPin(await ledger.get(cid))) yield holdOf(cid, period)
+    for await (const cid of ownOrphans()?.list(options) ?? []) yield holdOf(cid)
+  }
+
+  return {
+    reasons: ['lost-pin'],
+    async lookUp(root) {
+      const period = history.gracePeriods.getPinned(root)
+      if (period !== undefined && isPin(await ledger.get(root))) return holdOf(root, period)
+      return ownOrphans()?.has(root) ? holdOf(root) : undefined
+    },
+    async *list(options) {
+      let pinned: CidSet | undefined
+      for await (const hold of keptOutsidePinset(options)) {
+        pinned ??= await pinsIn(ipfs, options)
+        if (!pinned.has(hold.root)) yield [hold]
+      }
+      pinned?.clear()
+    },
+  }
 }
 
-async function pinsInIpfs({ ipfs }: LostPinsDeps, options: AbortOptions): Promise<CidSet> {
+async function pinsIn(ipfs: LostPinsDeps['ipfs'], options: AbortOptions): Promise<CidSet> {
   const pinned = new CidSet()
   for await (const { cid } of ipfs.pinLs({ ...options, includesSuspect: true })) pinned.add(cid)
   return pinned

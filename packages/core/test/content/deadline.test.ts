@@ -52,8 +52,10 @@ describe('a data directory', () => {
     return { path, clock, start, writeFormer }
   }
 
-  const spared = async (autoGc: AutoGc) =>
-    Array.fromAsync(autoGc.beginCollection({ isAutomatic: true }).spare?.() ?? [])
+  const spared = async (autoGc: AutoGc) => {
+    autoGc.beginCollection('automatic', {})
+    return (await Array.fromAsync(autoGc.list())).flat().map(({ root }) => root)
+  }
 
   it('that has blocks of unknown age is not collected for one period, also across a restart', async () => {
     const { clock, start } = await folder()
@@ -62,7 +64,7 @@ describe('a data directory', () => {
       await expect(spared(autoGc)).rejects.toMatchObject({ code: 'GC_MUST_WAIT' })
       await clock.advance(GRACE_MS / 4)
       expect([await autoGc.isDue({}), await spared(autoGc)]).toEqual([true, []])
-      await autoGc.beginCollection({ isAutomatic: true }).end()
+      await autoGc.beginCollection('automatic', {})()
       expect(await autoGc.isDue({})).toBe(false)
     })
   })
@@ -70,7 +72,7 @@ describe('a data directory', () => {
   it('remembers a deadline, and then that a collection is due', async () => {
     const { clock, start } = await folder()
     await start(async (autoGc) => {
-      await autoGc.beginCollection({ isAutomatic: false }).end()
+      await autoGc.beginCollection('manual', {})()
       autoGc.spare(a)
     })
     await clock.advance(GRACE_MS - 1)

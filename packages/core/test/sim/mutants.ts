@@ -202,8 +202,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edits: [
       {
         file: 'holds/collect.ts',
-        right: 'await blocksToKeep(deps, survey, { ...options, isFull })',
-        wrong: '[]',
+        right: "await compareStage(deps, plan, { ...paused.listing, kind, stage: 'paused', survey })",
+        wrong: '',
       },
     ],
   },
@@ -226,8 +226,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     violates: ['add'],
     seed: 48,
     edits: [
-      { file: 'holds/collect.ts', right: '[...keep, ...leased]', wrong: 'keep' },
-      { file: 'holds/collect.ts', right: 'spare, takeNeeded }', wrong: 'spare }' },
+      { file: 'holds/collect.ts', right: '[...blocks, ...leased]', wrong: '[...blocks]' },
+      { file: 'holds/collect.ts', right: 'takeNeeded: takeAdded &&', wrong: 'takeNeeded: undefined &&' },
     ],
   },
   'keeps-interrupted': {
@@ -246,7 +246,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'an automatic collection ignores the grace period',
     violates: ['deadline'],
     seed: 68,
-    edits: [{ file: 'content/gc.ts', right: 'spare: collection?.spare', wrong: 'spare: undefined' }],
+    edits: [{ file: 'holds/collect.ts', right: "spare: collection.reads('marked')", wrong: 'spare: false' }],
   },
   'halves-deadline': {
     bug: 'the grace period of a single removal ends early',
@@ -264,13 +264,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'the content of a bulk removal gets another grace period when it is unpinned',
     violates: ['deadline'],
     seed: 68,
-    edits: [{ file: 'holds/replicas.ts', right: 'if (!removedAt ||', wrong: 'if (true ||' }],
+    edits: [{ file: 'holds/unpin.ts', right: 'if (!removedAt ||', wrong: 'if (true ||' }],
   },
   'sweeps-restored': {
     bug: 'a running collection does not learn of the pins that are restored meanwhile',
     violates: ['add'],
     seed: 68,
-    edits: [{ file: 'holds/collect.ts', right: 'spare, takeNeeded }', wrong: 'spare }' }],
+    edits: [{ file: 'holds/collect.ts', right: 'takeNeeded: takeAdded &&', wrong: 'takeNeeded: undefined &&' }],
   },
   'trusts-pin-list': {
     bug: 'a listed replica counts without being read',

@@ -8,7 +8,8 @@ import type { PinLedger } from '../../../replica/src/tracker/ledger-store.ts'
 import { Operations } from '../../../replica/src/tracker/operations.ts'
 import { StatePinTracker } from '../../../replica/src/tracker/pin-tracker.ts'
 import { completeFake } from '../../../replica/test/support/connector.ts'
-import { ReplicaRetention, type ReplicaRetentionDeps } from '../../src/holds/replicas.ts'
+import { pinDeps } from '../../src/holds/former/compare.ts'
+import { HoldRegistry, type PinHoldsDeps, pinHolds, ReplicaRetention } from '../../src/holds/index.ts'
 import { trackerPolicy } from './policy.ts'
 
 export const NO_GRACE: GracePeriods = {
@@ -20,7 +21,7 @@ export const NO_GRACE: GracePeriods = {
 
 interface Options
   extends Pick<TrackerDeps, 'state' | 'clock'>,
-    Partial<Pick<TrackerDeps, 'self' | 'logger' | 'config' | 'grace'> & Pick<ReplicaRetentionDeps, 'handover'>> {
+    Partial<Pick<TrackerDeps, 'self' | 'logger' | 'config' | 'grace'> & Pick<PinHoldsDeps, 'handover'>> {
   readonly ipfs: IpfsConnector
   readonly ledger: PinLedger
   readonly policy?: ReturnType<typeof trackerPolicy>
@@ -41,7 +42,7 @@ export function trackerOf({ ledger, sources, ...options }: Options): TestTracker
     needs: pinNeedsOf({}),
     grace: NO_GRACE,
     handover: async () => ({ held: 1, needed: 1 }),
-    store: { hold: async () => {} },
+    store: { leaseNodes: async () => {} },
     sources: {
       members: () => [],
       holdings: async () => [],
@@ -56,7 +57,13 @@ export function trackerOf({ ledger, sources, ...options }: Options): TestTracker
     ipfs: completeFake(options.ipfs),
   }
   const operations = new Operations(deps)
-  return Object.assign(new StatePinTracker(operations, { ...deps, retention: new ReplicaRetention(deps) }), {
-    operations,
-  })
+  const holdOf: PinHoldsDeps['grace']['holdOf'] = (root) =>
+    deps.grace.isInGracePeriod(root)
+      ? { root, depth: deps.grace.formerPin(root)?.maxDepth ?? -1, reason: 'undo' }
+      : undefined
+  const holds = new HoldRegistry(deps.ipfs)
+  for (const source of pinHolds({ ...deps, operations, grace: { holdOf } })) holds.register(source)
+  pinDeps.set(holds, { ...deps, operations, grace: { ...deps.grace, holdOf } })
+  const retention = new ReplicaRetention({ ...deps, holds })
+  return Object.assign(new StatePinTracker(operations, { ...deps, retention }), { operations })
 }

@@ -77,7 +77,6 @@ const depsOf = (parts: Parts) => ({
   ipfs: { ...parts.watchedIpfs, repoGc: parts.removal.repoGc },
   tracker: parts.gatedTracker,
   store: parts.blockStore,
-  collections: parts.blockStore.collections,
   orphans: parts.adoption,
 })
 

@@ -134,7 +134,7 @@ export type Adapter = {
 
 /**
  * The calls that make the node give up content. `IpfsPort` lacks them, so that a part has them only if the wiring passes
- * them on purpose. `holds/index.ts` lists every use.
+ * them on purpose (docs/internals/content.md#holds).
  */
 export type IpfsRemoval = Pick<Methods, 'unpin' | 'unpinTemporary' | 'repoGc'>
 

@@ -114,6 +114,10 @@ export class Adoption implements Startable, Orphans {
     await unlessAborted(this.#scanned.promise, signal)
   }
 
+  has(cid: CidText): boolean {
+    return this.#orphans.has(cid)
+  }
+
   async *list(options: AbortOptions): AsyncIterable<CidText> {
     const { ipfs } = this.#deps
     for await (const cid of this.#saved()) if (await ipfs.holdsOrphan(cid, options)) yield cid

@@ -53,6 +53,8 @@ export interface AdoptionStore {
 export interface Orphans {
   /** Yields the known orphans that IPFS still has. */
   list(options: AbortOptions): AsyncIterable<CidText>
+  /** Whether the last scan has found this orphan. It may miss one while the next scan runs. */
+  has(cid: CidText): boolean
   /** Resolves once all orphans are known. */
   whenScanned(options: AbortOptions): Promise<void>
 }

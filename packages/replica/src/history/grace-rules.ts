@@ -11,6 +11,7 @@ import {
   parseOperation,
 } from '@cluster/peer-kit'
 import { isPart } from '@cluster/pinset'
+import type { Hold } from '../holds.ts'
 import { formerPin, type StoredEntry } from './entry.ts'
 import type { GracePeriod, GracePeriodStore } from './grace-periods.ts'
 
@@ -96,6 +97,13 @@ export class GraceRules {
    */
   isInGracePeriod(cid: CidText): boolean {
     return this.#deps.meta.gap !== undefined || this.#deps.periods.getPinned(cid) !== undefined
+  }
+
+  /** Defined while `isInGracePeriod`. The end is unknown for a shared shard, and while history entries are missing. */
+  holdOf(root: CidText): Hold | undefined {
+    const period = this.#deps.periods.getPinned(root)
+    if (period === undefined && this.#deps.meta.gap === undefined) return undefined
+    return { root, depth: period?.maxDepth ?? -1, reason: 'undo', until: period?.until || undefined }
   }
 
   /** Returns the former pin of a CID in its grace period, with only the fields that IPFS needs. */

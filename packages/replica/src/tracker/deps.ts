@@ -47,7 +47,7 @@ export interface TrackerDeps {
   readonly config: TrackerConfig
 }
 
-/** Decides whether an IPFS pin may be removed, and removes it. The rules are in `holds/replicas.ts`. */
+/** Decides whether an IPFS pin may be removed, and removes it. See `core/src/holds/unpin.ts`. */
 export interface Retention {
   /** Whether `unpin` would certainly keep the IPFS pin, given the CID's entry in the pinset. */
   isNeeded(cid: CidText, pin: Pin | undefined): boolean

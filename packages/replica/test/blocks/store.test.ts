@@ -9,6 +9,7 @@ import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { HoldRegistry } from '../../../core/src/holds/registry.ts'
 import { BATCH_BLOCKS, type BatchMessage } from '../../../peer-kit/src/rpc/uploads.ts'
 import { BlockStore, VerifiedBlocks } from '../../src/blocks/index.ts'
 import { LEASE_MS, plainTerms } from '../../src/blocks/store/leases.ts'
@@ -49,6 +50,7 @@ class Peer {
   room = 1e12
   /** What the other members supply. */
   supplied: readonly Block[] = []
+  holds = new HoldRegistry({ collectsConcurrently: () => false })
   store: BlockStore
 
   constructor(kind: Partial<IpfsConnector> = {}) {
@@ -60,7 +62,9 @@ class Peer {
     const { ipfs, state, operations, clock } = this
     const workers = new Workers({ clock, logger: new MemoryLogger() }).group()
     this.#workers = workers
+    this.holds = new HoldRegistry(completeFake(ipfs))
     const store = new BlockStore({
+      holds: this.holds,
       workers,
       reader: {
         forPinning: () => ({
@@ -114,10 +118,14 @@ class Peer {
 
   /** Collects garbage, and returns whether the block is left. `meanwhile` runs after the pinset has caught up. */
   async keeps({ cid }: Pick<Block, 'cid'>, meanwhile?: () => Promise<unknown>): Promise<boolean> {
-    using collection = await this.store.beginCollection({})
+    await this.store.whenRecovered({})
+    using holds = await this.holds.beginCollection('manual', {})
+    using collection = this.store.beginCollection()
     await meanwhile?.()
     await collection.endDueLeases({ endsInterrupted: false })
-    const kept = new Set((await collection.holdWrites({})).map((cid) => keyOf(parseCid(cid))))
+    if (this.holds.isExclusive) await collection.holdWrites({})
+    const leased = await Array.fromAsync(holds.list('quiet', { unpinned: [] }))
+    const kept = new Set(leased.flat().map(({ root }) => keyOf(parseCid(root))))
     const spared = [...this.node.stored].filter(([key]) => kept.has(key))
     this.node.collect()
     for (const [key, data] of spared) this.node.stored.set(key, data)
@@ -303,7 +311,7 @@ describe('a lease', () => {
     await store.storeBatch(batch('first', [one]))
     await clock.advance(RUNS_OUT_MS)
     await store.beginUpload({ ...plainTerms('second'), key: '/k' })
-    using collection = await store.beginCollection({})
+    using collection = store.beginCollection()
     await collection.endDueLeases({ endsInterrupted: true })
     expect(ipfs.pinned.size).toBe(1)
   })
@@ -330,7 +338,7 @@ describe('a lease', () => {
   it("keeps a connector's node until its request has ended", async () => {
     const { store, ledger, clock } = new Peer()
     const request = Promise.withResolvers<void>()
-    await store.hold([{ cid: one.cid, links: [] }], request.promise)
+    await store.leaseNodes([{ cid: one.cid, links: [] }], request.promise)
     await clock.advance(RUNS_OUT_MS)
     expect(ledger.marks.size).toBe(1)
     request.resolve()
@@ -416,15 +424,16 @@ describe('a collection', () => {
   })
 
   it('holds back writes and the next collection until it has ended', async () => {
-    const { store } = new Peer()
-    const collection = await store.beginCollection({})
+    const { store, holds } = new Peer()
+    const running = await holds.beginCollection('manual', {})
+    const collection = store.beginCollection()
     await collection.holdWrites({})
     const ended = vi.fn()
-    for (const call of [store.storeAll({ upload: 'u', blocks: [one] }), store.beginCollection({})])
+    for (const call of [store.storeAll({ upload: 'u', blocks: [one] }), holds.beginCollection('manual', {})])
       void call.then(ended)
     await settle()
     expect(ended).not.toHaveBeenCalled()
-    collection[Symbol.dispose]()
+    for (const each of [collection, running]) each[Symbol.dispose]()
     await settle()
     expect(ended).toHaveBeenCalledTimes(2)
   })

@@ -1,4 +1,5 @@
 import { BlockReader, BlockSender, BlockStore, Ledger, VerifiedBlocks } from '@cluster/replica'
+import { HoldRegistry } from '../../holds/index.ts'
 import type { PeerPorts } from '../peer-adapters.ts'
 import type { CapacityParts } from './capacity.ts'
 import type { CommonParts } from './common.ts'
@@ -12,6 +13,7 @@ export interface BlockInputs {
 }
 
 export interface BlockParts {
+  readonly holds: HoldRegistry
   readonly ledger: Ledger
   readonly verified: VerifiedBlocks
   readonly blockStore: BlockStore
@@ -26,6 +28,7 @@ export function wireBlocks(inputs: BlockInputs): BlockParts {
   const { members, pinset, policy, failureLog, rawIpfs } = inputs.common
   const { operations, autoGc, capacity, guardedIpfs, removal } = inputs.capacity
   const { adminStates, monitor, links } = inputs.membership
+  const holds = new HoldRegistry(rawIpfs)
   const ledger = new Ledger(ports.ledger, pinset)
   const verified = new VerifiedBlocks({ ipfs: rawIpfs, store: ports.verified, clock, logger })
   const reader = new BlockReader({
@@ -44,6 +47,7 @@ export function wireBlocks(inputs: BlockInputs): BlockParts {
     self,
     state: pinset,
     ipfs: uploadIpfs,
+    holds,
     ledger,
     verified,
     reader,
@@ -57,7 +61,7 @@ export function wireBlocks(inputs: BlockInputs): BlockParts {
     clock,
     logger: ports.logger.child('pintracker'),
   })
-  history.onEntersOrLeaves((_, pin) => pin && blockStore.collections.keep(pin))
+  history.onEntersOrLeaves((root, pin) => pin && holds.add({ root, depth: pin.maxDepth, reason: 'allocated' }))
   const sender = new BlockSender({ self, store: blockStore, remote, policy, peerSet, monitor, failureLog, clock })
-  return { ledger, verified, blockStore, reader, sender }
+  return { holds, ledger, verified, blockStore, reader, sender }
 }

@@ -18,7 +18,7 @@ export interface CapacityParts {
   readonly capacity: Capacity
   /** IPFS whose pins stop at the reserve and are traced, and whose failed writes are noticed. */
   readonly guardedIpfs: GuardedIpfs
-  /** Only for the parts that `holds/index.ts` lists. */
+  /** Only for `holds/`, and for the store, which unpins the nodes of its leases. */
   readonly removal: IpfsRemoval
 }
 

@@ -31,14 +31,14 @@ export function wireReplication(inputs: ReplicationInputs): ReplicationParts {
   const { self, clock, random, remote, host, isConnected, isDisconnected, settings, logger } = inputs.common
   const { consensus, history, peerSet, pinset, gatedPinset, policy, needs, rawIpfs } = inputs.common
   const { adminStates, identity, links, monitor, peerNames } = inputs.membership
-  const { reports, ungatedTracker, gatedTracker, checker, blockStore, adoption, watchedIpfs } = inputs.storage
+  const { reports, ungatedTracker, gatedTracker, checker, holds, adoption, watchedIpfs } = inputs.storage
   const allocator = new BalancedAllocator(inputs.config.allocateBy, random)
   const ownHoldings = new OwnHoldings({
     state: gatedPinset,
     ipfs: watchedIpfs,
     tracker: gatedTracker,
     checker,
-    collections: blockStore.collections,
+    holds,
     orphans: adoption,
     links,
     hasContentToHandOver: (pin, options) => hasContentToHandOver({ ipfs: watchedIpfs, checker, needs }, pin, options),

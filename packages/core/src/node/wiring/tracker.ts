@@ -5,7 +5,8 @@ import { ReplicaGuard } from '../../holdings/guard.ts'
 import { nearestOf } from '../../holdings/nearest.ts'
 import { Probe } from '../../holdings/probe.ts'
 import { LatestReports } from '../../holdings/report.ts'
-import { ReplicaRetention } from '../../holds/index.ts'
+import { pinDeps } from '../../holds/former/compare.ts'
+import { type PinHoldsDeps, pinHolds, ReplicaRetention } from '../../holds/index.ts'
 import { trackerBehind } from '../gated-tracker.ts'
 import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
 import type { BlockParts } from './blocks.ts'
@@ -21,12 +22,8 @@ export interface TrackerInputs {
   readonly membership: MembershipParts
 }
 
-interface RetentionParts {
+export interface TrackerParts {
   readonly reports: LatestReports
-  readonly retention: ReplicaRetention
-}
-
-export interface TrackerParts extends Omit<RetentionParts, 'retention'> {
   readonly ungatedTracker: StatePinTracker
   /** The tracker as users and other peers ask it: it waits until this peer has caught up. */
   readonly gatedTracker: ControlledTracker
@@ -38,11 +35,12 @@ export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerP
   const { ports, config } = inputs
   const { self, clock, remote, consensus, history, members } = inputs.common
   const { others, gate, pinset, view, policy, needs, rawIpfs } = inputs.common
-  const { operations, guardedIpfs } = inputs.capacity
+  const { operations, autoGc, guardedIpfs, removal } = inputs.capacity
   const { identity, links } = inputs.membership
-  const { ledger, reader, blockStore } = blocks
+  const { holds, ledger, reader, blockStore } = blocks
   const probe = new Probe({ self, remote, clock })
-  const { reports, retention } = wireRetention(inputs, blocks, probe)
+  const ipfs = { ...guardedIpfs, unpin: removal.unpin }
+  const retention = new ReplicaRetention({ holds, state: pinset, ipfs, store: blockStore, ledger, autoGc, policy })
   const logger = ports.logger.child('pintracker')
   // Without a log, the other peers are unknown at the start.
   const isOnlyMember = () => !policy.startsUnsynced && others().length === 0
@@ -93,37 +91,18 @@ export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerP
       clock,
       logger,
     })
-  const gatedTracker = trackerBehind(gate, ungatedTracker)
-  return { reports, ungatedTracker, gatedTracker, adoption }
+  const reports = new LatestReports()
+  const handover = handoverOf(inputs, probe, reports)
+  const holding = { self, ledger, needs, grace: history.grace, orphans: adoption, operations, policy, ipfs, handover }
+  pinDeps.set(holds, holding)
+  for (const source of pinHolds(holding)) holds.register(source)
+  return { reports, ungatedTracker, gatedTracker: trackerBehind(gate, ungatedTracker), adoption }
 }
 
-function wireRetention(inputs: TrackerInputs, { ledger, blockStore }: BlockParts, probe: Probe): RetentionParts {
-  const { self, clock, history, others, pinset, policy, needs } = inputs.common
-  const { autoGc, guardedIpfs, removal } = inputs.capacity
+/** A handover counts only the replicas of other peers, so its guard needs no tracker. */
+function handoverOf(inputs: TrackerInputs, probe: Probe, reports: LatestReports): PinHoldsDeps['handover'] {
+  const { self, clock, others, policy } = inputs.common
   const { adminStates, identity } = inputs.membership
-  const reports = new LatestReports()
-  // A handover counts only the replicas of other peers, so its guard needs no tracker.
-  const guard = new ReplicaGuard({
-    self,
-    members: others,
-    probe,
-    reports,
-    identity,
-    adminStates,
-    policy,
-    clock,
-  })
-  const retention = new ReplicaRetention({
-    self,
-    state: pinset,
-    ipfs: { ...guardedIpfs, unpin: removal.unpin },
-    store: blockStore,
-    ledger,
-    autoGc,
-    needs,
-    grace: history.grace,
-    policy,
-    handover: (pin, options) => guard.confirm(pin, { ...options, dropping: [self] }),
-  })
-  return { reports, retention }
+  const guard = new ReplicaGuard({ self, members: others, probe, reports, identity, adminStates, policy, clock })
+  return (pin, options) => guard.confirm(pin, { ...options, dropping: [self] })
 }

@@ -6,7 +6,7 @@ import { linksOf } from '../../../../peer-kit/src/cluster-dag.ts'
 import { noise } from '../../../../replica/test/capacity/dags.ts'
 import { DagIpfs } from '../../../../replica/test/support/dag-ipfs.ts'
 import { addOptions, collect, file, upload } from '../../../../replica/test/support/uploads.ts'
-import { storedBlocks } from '../../../src/holds/unconfirmed-blocks.ts'
+import { storedBlocks } from '../../../src/holds/plan.ts'
 import { World } from '../../support/world.ts'
 
 let world: World

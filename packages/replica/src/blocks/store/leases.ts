@@ -1,6 +1,7 @@
 import { type CidText, type Clock, ClusterError, type Logger, type StateChange } from '@cluster/interface'
+import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { BeginUpload } from '@cluster/peer-kit/rpc'
-import type { Collections } from './collections.ts'
+import type { Hold, HoldSource, Holds } from '../../holds.ts'
 import type { LeaseNode, LeaseNodes } from './lease-nodes.ts'
 import type { StoredTerms } from './node-format.ts'
 import { coversUpload, isBeingPinned, isSettled, type Root, type RootDeps, rootOf } from './pending-roots.ts'
@@ -49,15 +50,13 @@ export interface LeasesDeps extends RootDeps {
     on(event: 'done', listener: (cid: CidText) => void): unknown
   }
   readonly capacity: { readonly uploads: { end(lease: Lease): void } }
+  readonly holds: Pick<Holds, 'add'>
+  readonly ipfs: Pick<IpfsPort, 'assertCanKeepBlocks'>
   readonly autoGc?:
     | { spare(cid: CidText): void; addLeftovers(): void; whenSaved(cid: CidText): Promise<void> }
     | undefined
   readonly clock: Clock
   readonly logger: Logger
-}
-
-interface Collecting {
-  readonly collections: Pick<Collections, 'keep'>
 }
 
 /** The terms of an upload that cannot be resumed, and whose sender has no way to ask for a full check. */
@@ -75,8 +74,9 @@ export const plainTerms = (upload: string): BeginUpload => ({
  * as a whole, and only in `release`. From then on `running` throws and `find` fails, so its sender learns of the loss.
  * Once the sender has been answered, only a pinset that has caught up since can end the lease.
  */
-export class Leases {
-  readonly #deps: LeasesDeps & Collecting
+export class Leases implements HoldSource {
+  readonly reasons = ['upload', 'interrupted-upload'] as const
+  readonly #deps: LeasesDeps
   readonly #nodes: Pick<LeaseNodes, 'retain' | 'release'>
   readonly #leases = new Map<string, Lease>()
   /** The pending roots by their CIDs, oldest first. */
@@ -84,7 +84,7 @@ export class Leases {
   /** The pinset has every pin that was committed before this monotonic time. A short lease runs out by it. */
   #caughtUpAt = Number.NEGATIVE_INFINITY
 
-  constructor(deps: LeasesDeps & Collecting, nodes: Pick<LeaseNodes, 'retain' | 'release'>) {
+  constructor(deps: LeasesDeps, nodes: Pick<LeaseNodes, 'retain' | 'release'>) {
     this.#deps = deps
     this.#nodes = nodes
     deps.operations.on('done', (cid) => {
@@ -106,8 +106,25 @@ export class Leases {
       .some((lease) => lease.isShort && ((lease.roots && !lease.isCaughtUp) || isOverdue(lease)))
   }
 
+  /**
+   * Throws GC_MUST_WAIT. All blocks are listed as an `upload`, to which no collection may be blind: an interrupted one
+   * yields only through `releaseInterrupted`, so that its sender learns of the loss.
+   */
+  async *list(): AsyncGenerator<readonly Hold[]> {
+    const kept = [...this.#leases.values()].flatMap((lease) => lease.kept)
+    const why =
+      'files are being added on this peer, and its connector can neither unpin nor keep blocks. Try again when the uploads have ended'
+    if (kept.length > 0) this.#deps.ipfs.assertCanKeepBlocks(why)
+    yield kept.map((root) => ({ root, depth: 0, reason: 'upload' }))
+  }
+
   get kept(): readonly CidText[] {
     return [...this.#leases.values()].flatMap(({ kept }) => kept)
+  }
+
+  /** An upload has no known root before it has finished. */
+  peek(root: CidText): Hold | undefined {
+    return this.#awaited.has(root) ? { root, depth: -1, reason: 'upload' } : undefined
   }
 
   begin(terms: BeginUpload, { isShort }: Pick<Lease, 'isShort'>): Lease {
@@ -156,7 +173,7 @@ export class Leases {
     this.#nodes.retain(node)
     lease.nodes.push(node)
     for (const cid of kept) lease.kept.push(cid)
-    this.#deps.collections.keep({ cid: node.cid, maxDepth: -1 })
+    this.#deps.holds.add({ root: node.cid, depth: -1, reason: 'upload' })
   }
 
   /** Lets the pins of `roots` take over from a lease. Without roots, it ends at once. */

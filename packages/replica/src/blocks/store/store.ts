@@ -28,10 +28,10 @@ import {
 import { Batches, type Loop, pause, unlessAborted, untilAborted, type Workers, within } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { UploadRoom } from '../../capacity/upload-room.ts'
+import type { Holds } from '../../holds.ts'
 import { confirms, hadReplica, type Ledger } from '../../tracker/ledger.ts'
 import type { BlockReader } from '../read/reader.ts'
 import type { VerifiedBlocks } from '../verified.ts'
-import { Collections, type RunningCollection } from './collections.ts'
 import { WriteGate } from './gate.ts'
 import { LeaseNodes, type LeaseNodesDeps } from './lease-nodes.ts'
 import { type Lease, Leases, type LeasesDeps, plainTerms } from './leases.ts'
@@ -50,7 +50,8 @@ const UNPIN_WAIT_MS = 10_000
 const RECURSIVE = { maxDepth: -1 }
 
 export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
-  readonly ipfs: WriterDeps['ipfs'] & LeaseNodesDeps['ipfs']
+  readonly ipfs: WriterDeps['ipfs'] & LeaseNodesDeps['ipfs'] & LeasesDeps['ipfs']
+  readonly holds: Holds
   readonly ledger: Ledger
   readonly workers: Workers
   readonly verified: VerifiedBlocks
@@ -68,19 +69,16 @@ export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
 type WriteOptions = Pick<Batch, 'isHashed'> & AbortOptions
 
 /** The store's part in a garbage collection. Disposing of it lets writes in again. */
-export interface Collection extends RunningCollection {
+export interface Collection extends Disposable {
   /** Call this once the pinset has caught up. `endsInterrupted` also gives up the uploads that could be resumed. */
   endDueLeases(options: { readonly endsInterrupted: boolean } & AbortOptions): Promise<void>
-  /**
-   * Call this last before IPFS collects. Writes go on if it collects concurrently. Returns the leased blocks that no pin
-   * protects. Throws GC_MUST_WAIT.
-   */
-  holdWrites(options: AbortOptions): Promise<readonly CidText[]>
+  /** Call this before the leases are listed for a node that cannot collect concurrently. Throws GC_MUST_WAIT. */
+  holdWrites(options: AbortOptions): Promise<void>
+  leased(): readonly CidText[]
 }
 
 /** Stores the blocks of uploads, each batch under a lease (docs/internals/content.md#how-an-upload-travels). */
 export class BlockStore {
-  readonly collections: Collections
   readonly #deps: BlockStoreDeps & { readonly gate: WriteGate; readonly leases: Leases; readonly copies: StoredCopies }
   readonly #nodes: LeaseNodes
   /** The small uploads that arrive together, as their sender has grouped them. */
@@ -94,8 +92,8 @@ export class BlockStore {
     const { clock, workers } = deps
     this.#nodes = new LeaseNodes(deps)
     const gate = new WriteGate(clock)
-    this.collections = new Collections(deps.ipfs)
-    const leases = new Leases({ ...deps, collections: this.collections }, this.#nodes)
+    const leases = new Leases(deps, this.#nodes)
+    deps.holds.register(leases)
     this.#deps = { ...deps, gate, leases, copies: new StoredCopies({ ...deps, gate }) }
     const run = async () => {
       leases.releaseExpired()
@@ -242,7 +240,7 @@ export class BlockStore {
    * The connector's `onHold`, for the nodes with which it protects blocks during an unpin or a collection. They get a
    * short lease, which ends with the request if they have no links.
    */
-  readonly hold = async (nodes: readonly HoldNode[], requestEnded: Promise<void>): Promise<void> => {
+  readonly leaseNodes = async (nodes: readonly HoldNode[], requestEnded: Promise<void>): Promise<void> => {
     const { leases, ledger } = this.#deps
     const lease = leases.begin(plainTerms(randomUUID()), { isShort: true })
     const use = leases.use(lease)
@@ -260,21 +258,24 @@ export class BlockStore {
    * Whether all uploads that this leaving peer has accepted are in the pinset, or have failed. It gives up the
    * interrupted ones, which could otherwise go on and commit just before it leaves.
    */
-  async uploadsFinished({ signal }: AbortOptions): Promise<boolean> {
+  async uploadsFinished(options: AbortOptions): Promise<boolean> {
     const { leases } = this.#deps
-    await unlessAborted(this.#recover(), signal)
+    await this.whenRecovered(options)
     leases.releaseInterrupted()
     leases.releaseExpired()
     return !leases.mayCommit
   }
 
-  /** Call this before a collection catches up with the pinset. It waits for the previous one, and blocks nothing. */
-  async beginCollection(starting: AbortOptions): Promise<Collection> {
+  /** Resolves when the leases from before this start hold their blocks again. */
+  async whenRecovered({ signal }: AbortOptions): Promise<void> {
+    await unlessAborted(this.#recover(), signal)
+  }
+
+  /** Call this before a collection catches up with the pinset. It blocks nothing. */
+  beginCollection(): Collection {
     const { leases, gate, ipfs, clock } = this.#deps
-    await unlessAborted(this.#recover(), starting.signal)
     const held = new DisposableStack()
     held.defer(() => this.#catchUps.trigger())
-    const { takeNeeded } = held.use(await this.collections.begin(starting))
     const onCaughtUp = leases.beforeCatchUp()
     const endDueLeases: Collection['endDueLeases'] = async ({ endsInterrupted, ...options }) => {
       await onCaughtUp()
@@ -283,15 +284,12 @@ export class BlockStore {
         options.signal?.throwIfAborted(),
       )
     }
-    const holdWrites: Collection['holdWrites'] = async (options) => {
-      if (takeNeeded === undefined) await gate.close(held, options)
-      const { kept } = leases
-      const why =
-        'files are being added on this peer, and its connector can neither unpin nor keep blocks. Try again when the uploads have ended'
-      if (kept.length > 0) ipfs.assertCanKeepBlocks(why)
-      return kept
+    return {
+      endDueLeases,
+      leased: () => leases.kept,
+      holdWrites: (options) => gate.close(held, options),
+      [Symbol.dispose]: () => held.dispose(),
     }
-    return { endDueLeases, holdWrites, takeNeeded, [Symbol.dispose]: () => held.dispose() }
   }
 
   async #catchUp(signal: AbortSignal): Promise<undefined> {
@@ -301,7 +299,7 @@ export class BlockStore {
     try {
       await unlessAborted(policy.catchUp({ signal }), signal)
       // Such a collection has caught up earlier, and may know nothing of the pins that would end these leases.
-      if (!this.collections.isExclusive) await onCaughtUp()
+      if (!this.#deps.holds.isExclusive) await onCaughtUp()
     } catch (err) {
       logger.debug('leases stay until the pinset has caught up', { err })
     }

@@ -3,7 +3,8 @@ import type { GcDeps } from '../../../content/gc.ts'
 import { type AddDeps, collectUnattended, type FilesDeps } from '../../../content/index.ts'
 import type { RepoStatDeps } from '../../../content/repo-stat.ts'
 import type { VerifyDeps } from '../../../holdings/verify.ts'
-import { isAnyCollectable } from '../../../holds/index.ts'
+import { blockDeps } from '../../../holds/former/compare.ts'
+import { lostPins, UnconfirmedPins, wholeShards } from '../../../holds/index.ts'
 import type { ServiceInputs } from './inputs.ts'
 
 export interface ContentParts {
@@ -78,28 +79,32 @@ export function wireCollection(inputs: ServiceInputs, pins: GcDeps['pins']): Col
   const { self, clock, remote, logger, consensus, history, peerSet, gatedPinset, policy, needs } = inputs.common
   const { autoGc, capacity, removal } = inputs.capacity
   const { identity, peerNames } = inputs.membership
-  const { ledger, blockStore, reader, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
+  const { holds, ledger, blockStore, reader, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
   const { replicas } = inputs.replication
+  const sourceDeps = { self, state: gatedPinset, ipfs: watchedIpfs, ledger, checker, needs, replicas, history }
+  blockDeps.set(holds, { ...sourceDeps, orphans: adoption, steadyClock: inputs.common.graceClock })
+  const unconfirmed = new UnconfirmedPins(sourceDeps)
+  if (policy.confirmsBeforeDeleting) holds.register(unconfirmed)
+  holds.register(lostPins({ ...sourceDeps, orphans: adoption }))
+  holds.register(wholeShards(sourceDeps))
+  if (autoGc !== undefined) holds.register(autoGc)
   const gcDeps: GcDeps = {
     self,
     state: gatedPinset,
     ipfs: { ...watchedIpfs, repoGc: removal.repoGc },
     tracker: gatedTracker,
     store: blockStore,
-    orphans: adoption,
+    holds,
     policy,
     consensus,
     peerSet,
     history,
-    needs,
     capacity,
     autoGc,
     identity,
     peerNames,
-    ledger,
     reader,
     checker,
-    replicas,
     pins,
     remote,
     clock,
@@ -110,7 +115,7 @@ export function wireCollection(inputs: ServiceInputs, pins: GcDeps['pins']): Col
     autoGc,
     content: {
       collectUnattended: (options) => collectUnattended(gcDeps, options),
-      isAnyCollectable: (kept, options) => isAnyCollectable(gcDeps, kept, options),
+      isAnyCollectable: (kept, options) => unconfirmed.isAnyReleased(kept, options),
     },
     pending: ports.pendingCollection,
     workers: ports.workers,

@@ -12,14 +12,14 @@ import {
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { decodableLinks } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
-import type { BlockStore, PinNeeds, ReplicaChecker } from '@cluster/replica'
+import type { PinNeeds, ReplicaChecker } from '@cluster/replica'
 import { hadReplica, type Ledger } from '@cluster/replica'
 import { inParallel } from '@cluster/runtime/parallel'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
-import { confirmedOf, mayHold, type ObservedPin } from '../holdings/observed.ts'
-import type { ReplicaObserver } from '../holdings/observer.ts'
-import type { Survey } from '../holdings/survey.ts'
+import { confirmedOf, mayHold, type ObservedPin } from '../../holdings/observed.ts'
+import type { ReplicaObserver } from '../../holdings/observer.ts'
+import type { Survey } from '../../holdings/survey.ts'
 
 const CONCURRENCY = 4
 
@@ -30,7 +30,7 @@ export interface UnconfirmedDeps {
   readonly ledger: Pick<Ledger, 'get'>
   readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
   readonly needs: Pick<PinNeeds, 'needsRoot'>
-  readonly store: Pick<BlockStore, 'collections'>
+  readonly store: { readonly collections: { keep(dag: Pick<Pin, 'cid' | 'maxDepth'>): void } }
   readonly ipfs: Pick<IpfsPort, 'blockGet' | 'readBack' | 'protectsRemains' | 'collectsConcurrently'>
 }
 
