@@ -16,7 +16,6 @@ import type { IpfsPort, IpfsRemoval } from '@cluster/peer-kit/ipfs'
 import type { BlockReader, BlockStore, ControlledTracker, ReplicaChecker } from '@cluster/replica'
 import { within } from '@cluster/runtime'
 import type { AutoGc } from './auto-gc.ts'
-import { blockDeps, compareStage, depsIn, formerSpared, report } from './former/compare.ts'
 import { CollectionPlan, type PlanDeps } from './plan.ts'
 import type { CollectionHolds, HoldRegistry } from './registry.ts'
 import { type CollectionKind, yieldsTo } from './rules.ts'
@@ -60,7 +59,6 @@ export async function collectBlocks(
   { onKey, ...options }: { readonly onKey: (key: GcKey) => void } & AbortOptions,
 ): Promise<Collected> {
   const { holds, tracker, store, ipfs, autoGc } = deps
-  const startedAt = depsIn(blockDeps, holds).steadyClock.now()
   const onCollected = autoGc?.beginCollection(kind, options)
   // While IPFS rebuilds its index, the steps below would take stored content for missing, and leave it unprotected.
   const indexVersion = await ipfs.indexVersion({ ...options, waits: kind === 'forced' })
@@ -79,7 +77,7 @@ export async function collectBlocks(
     void measure()
     held.dispose()
   }
-  for await (const key of sweep(deps, collection, plan, startedAt, { ...options, indexVersion, onSwept })) onKey(key)
+  for await (const key of sweep(deps, collection, plan, { ...options, indexVersion, onSwept })) onKey(key)
   const left = await measure()
   held.dispose()
   await onCollected?.()
@@ -110,20 +108,11 @@ async function planCollection(
   // Without room, any collection gives up the uploads that one on a full disk would.
   const endsInterrupted = yieldsTo('interrupted-upload', collection.kind) || (await capacity.room(options)) <= 0
   await uploads.endDueLeases({ ...options, endsInterrupted })
-  const { kind } = collection
-  report(
-    `${kind} leases`,
-    endsInterrupted ? ['interrupted-upload'] : [],
-    kind === 'full' || kind === 'forced',
-    yieldsTo('interrupted-upload', kind),
-  )
-  const { replicas } = depsIn(blockDeps, holds)
-  const survey =
-    kind === 'forced' || !policy.confirmsBeforeDeleting ? undefined : held.use(await replicas.survey(options))
+  await collection.prepare(options)
   const plan = new CollectionPlan(deps)
   let paused = await pauseAndPin()
   // A paused tracker stays so, since a download would add blocks that the plan lacks.
-  await compareStage(deps, plan, { ...paused.listing, kind, stage: 'paused', survey })
+  await plan.keep(collection.list('paused', paused.listing), options)
   plan.assertPossible()
   // The steps above can take long, and more writes may have been announced meanwhile.
   if (!policy.sync.isSynced) {
@@ -131,12 +120,10 @@ async function planCollection(
     await catchUpOrThrow(deps, options)
     paused = await pauseAndPin()
   }
-  await compareStage(deps, plan, { ...paused.listing, kind, stage: 'synced', survey })
+  await plan.keep(collection.list('synced', paused.listing), options)
   if (holds.isExclusive) await uploads.holdWrites(options)
-  const leased = [...uploads.leased()]
   for await (const chunk of collection.list('quiet', paused.listing))
     for (const { root } of chunk) plan.leased.push(root)
-  report(`${kind} quiet`, leased.length > 0 ? ['upload'] : [], leased, plan.leased)
   return plan
 }
 
@@ -151,31 +138,13 @@ async function* sweep(
   deps: CollectDeps,
   collection: CollectionHolds,
   { blocks, leased, roots }: CollectionPlan,
-  startedAt: number,
   options: Pick<GcOptions, 'signal' | 'indexVersion' | 'onSwept'>,
 ): AsyncIterable<GcKey> {
   const { ipfs, store, logger } = deps
   const { kind, takeAdded } = collection
   async function* spare() {
-    const [former, holds] = await Promise.all([
-      formerSpared(deps.holds, startedAt),
-      Array.fromAsync(collection.list('marked', { unpinned: [] })),
-    ])
-    const roots = holds.flat().map(({ root }) => root)
-    report(
-      `${kind} marked`,
-      roots.map(() => 'grace-period'),
-      former,
-      roots,
-    )
-    yield* former
+    for await (const holds of collection.list('marked', { unpinned: [] })) for (const { root } of holds) yield root
   }
-  report(
-    `${kind} spares`,
-    [],
-    deps.autoGc !== undefined && (kind === 'full' || kind === 'automatic'),
-    collection.reads('marked'),
-  )
   const gcOptions: GcOptions = {
     ...options,
     isForced: kind === 'forced',

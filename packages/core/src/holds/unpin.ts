@@ -13,8 +13,6 @@ import type {
 } from '@cluster/replica'
 import { unlessAborted } from '@cluster/runtime'
 import type { AutoGc } from './auto-gc.ts'
-import { compareUnpin, depsIn, pinDeps, report } from './former/compare.ts'
-import { FormerRetention } from './former/replicas.ts'
 import type { HoldRegistry } from './registry.ts'
 
 export interface ReplicaRetentionDeps extends Pick<TrackerDeps, 'state' | 'ledger'> {
@@ -34,25 +32,17 @@ export class ReplicaRetention implements Retention {
   }
 
   isNeeded(cid: CidText, pin: Pin | undefined): boolean {
-    const former = new FormerRetention(depsIn(pinDeps, this.#deps.holds)).isNeeded(cid, pin)
-    const hold = this.#certainHold(cid, pin)
-    report('isNeeded', [hold?.reason ?? 'none'], former, hold !== undefined)
-    return former
+    return this.#certainHold(cid, pin) !== undefined
   }
 
   keepsWhole(cid: CidText): boolean {
-    const former = new FormerRetention(depsIn(pinDeps, this.#deps.holds)).keepsWhole(cid)
-    const hold = this.#deps.holds.peek(cid, undefined, ({ reason, depth }) => reason === 'undo' && depth !== 0)
-    report('keepsWhole', [hold?.reason ?? 'none'], former, hold !== undefined)
-    return former
+    return this.#deps.holds.peek(cid, undefined, ({ reason, depth }) => reason === 'undo' && depth !== 0) !== undefined
   }
 
   async unpin(cid: CidText, { signal, mayReappear, onUnpin }: UnpinOptions): Promise<Outcome> {
     const { holds, ledger, ipfs, store } = this.#deps
     const pin = await this.#syncedPin(cid, signal)
-    const hold = await compareUnpin(holds, { cid, pin, signal }, (registry) =>
-      new ReplicaRetention({ ...this.#deps, holds: registry }).plan(cid, pin, signal),
-    )
+    const hold = await this.plan(cid, pin, signal)
     if (hold?.reason === 'allocated') return { type: 'outdated', pin }
     if (hold?.cover !== undefined)
       throw new ClusterError('COPIES_PENDING', { cid, held: hold.cover.held, needed: hold.cover.needed })

@@ -202,7 +202,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edits: [
       {
         file: 'holds/collect.ts',
-        right: "await compareStage(deps, plan, { ...paused.listing, kind, stage: 'paused', survey })",
+        right: "await plan.keep(collection.list('paused', paused.listing), options)",
         wrong: '',
       },
     ],
@@ -246,7 +246,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'an automatic collection ignores the grace period',
     violates: ['deadline'],
     seed: 68,
-    edits: [{ file: 'holds/collect.ts', right: "spare: collection.reads('marked')", wrong: 'spare: false' }],
+    edits: [{ file: 'holds/collect.ts', right: "collection.reads('marked')", wrong: 'false' }],
   },
   'halves-deadline': {
     bug: 'the grace period of a single removal ends early',

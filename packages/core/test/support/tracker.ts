@@ -8,7 +8,6 @@ import type { PinLedger } from '../../../replica/src/tracker/ledger-store.ts'
 import { Operations } from '../../../replica/src/tracker/operations.ts'
 import { StatePinTracker } from '../../../replica/src/tracker/pin-tracker.ts'
 import { completeFake } from '../../../replica/test/support/connector.ts'
-import { pinDeps } from '../../src/holds/former/compare.ts'
 import { HoldRegistry, type PinHoldsDeps, pinHolds, ReplicaRetention } from '../../src/holds/index.ts'
 import { trackerPolicy } from './policy.ts'
 
@@ -63,7 +62,6 @@ export function trackerOf({ ledger, sources, ...options }: Options): TestTracker
       : undefined
   const holds = new HoldRegistry(deps.ipfs)
   for (const source of pinHolds({ ...deps, operations, grace: { holdOf } })) holds.register(source)
-  pinDeps.set(holds, { ...deps, operations, grace: { ...deps.grace, holdOf } })
   const retention = new ReplicaRetention({ ...deps, holds })
   return Object.assign(new StatePinTracker(operations, { ...deps, retention }), { operations })
 }

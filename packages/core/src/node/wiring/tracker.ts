@@ -5,7 +5,6 @@ import { ReplicaGuard } from '../../holdings/guard.ts'
 import { nearestOf } from '../../holdings/nearest.ts'
 import { Probe } from '../../holdings/probe.ts'
 import { LatestReports } from '../../holdings/report.ts'
-import { pinDeps } from '../../holds/former/compare.ts'
 import { type PinHoldsDeps, pinHolds, ReplicaRetention } from '../../holds/index.ts'
 import { trackerBehind } from '../gated-tracker.ts'
 import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
@@ -94,7 +93,6 @@ export function wireTracker(inputs: TrackerInputs, blocks: BlockParts): TrackerP
   const reports = new LatestReports()
   const handover = handoverOf(inputs, probe, reports)
   const holding = { self, ledger, needs, grace: history.grace, orphans: adoption, operations, policy, ipfs, handover }
-  pinDeps.set(holds, holding)
   for (const source of pinHolds(holding)) holds.register(source)
   return { reports, ungatedTracker, gatedTracker: trackerBehind(gate, ungatedTracker), adoption }
 }

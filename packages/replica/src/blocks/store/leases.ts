@@ -118,10 +118,6 @@ export class Leases implements HoldSource {
     yield kept.map((root) => ({ root, depth: 0, reason: 'upload' }))
   }
 
-  get kept(): readonly CidText[] {
-    return [...this.#leases.values()].flatMap(({ kept }) => kept)
-  }
-
   /** An upload has no known root before it has finished. */
   peek(root: CidText): Hold | undefined {
     return this.#awaited.has(root) ? { root, depth: -1, reason: 'upload' } : undefined

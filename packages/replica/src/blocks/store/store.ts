@@ -74,7 +74,6 @@ export interface Collection extends Disposable {
   endDueLeases(options: { readonly endsInterrupted: boolean } & AbortOptions): Promise<void>
   /** Call this before the leases are listed for a node that cannot collect concurrently. Throws GC_MUST_WAIT. */
   holdWrites(options: AbortOptions): Promise<void>
-  leased(): readonly CidText[]
 }
 
 /** Stores the blocks of uploads, each batch under a lease (docs/internals/content.md#how-an-upload-travels). */
@@ -284,12 +283,7 @@ export class BlockStore {
         options.signal?.throwIfAborted(),
       )
     }
-    return {
-      endDueLeases,
-      leased: () => leases.kept,
-      holdWrites: (options) => gate.close(held, options),
-      [Symbol.dispose]: () => held.dispose(),
-    }
+    return { endDueLeases, holdWrites: (options) => gate.close(held, options), [Symbol.dispose]: () => held.dispose() }
   }
 
   async #catchUp(signal: AbortSignal): Promise<undefined> {

@@ -3,7 +3,6 @@ import type { GcDeps } from '../../../content/gc.ts'
 import { type AddDeps, collectUnattended, type FilesDeps } from '../../../content/index.ts'
 import type { RepoStatDeps } from '../../../content/repo-stat.ts'
 import type { VerifyDeps } from '../../../holdings/verify.ts'
-import { blockDeps } from '../../../holds/former/compare.ts'
 import { lostPins, UnconfirmedPins, wholeShards } from '../../../holds/index.ts'
 import type { ServiceInputs } from './inputs.ts'
 
@@ -82,7 +81,6 @@ export function wireCollection(inputs: ServiceInputs, pins: GcDeps['pins']): Col
   const { holds, ledger, blockStore, reader, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
   const { replicas } = inputs.replication
   const sourceDeps = { self, state: gatedPinset, ipfs: watchedIpfs, ledger, checker, needs, replicas, history }
-  blockDeps.set(holds, { ...sourceDeps, orphans: adoption, steadyClock: inputs.common.graceClock })
   const unconfirmed = new UnconfirmedPins(sourceDeps)
   if (policy.confirmsBeforeDeleting) holds.register(unconfirmed)
   holds.register(lostPins({ ...sourceDeps, orphans: adoption }))
