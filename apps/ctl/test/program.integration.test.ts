@@ -268,6 +268,16 @@ it('pin explain shows the cause for each peer', async () => {
   }
 })
 
+it('pin explain says why a peer still stores a removed CID, and how to free it', async () => {
+  const { api, host } = await startCluster()
+  const holds = [{ reason: 'undo', until: Date.now() + 2.5 * 3_600_000, cause: 'it can be undone', fix: 'purge it' }]
+  const removed = await api.explain(A)
+  api.explanations.set(A, { ...removed, peers: removed.peers.map((peer) => ({ ...peer, holds })) })
+  expect((await runProgram(['-l', host, 'pin', 'explain', A])).stdout).toContain(
+    '      Stored:     it can be undone; that ends 2 hours from now\n      To free:    purge it\n',
+  )
+})
+
 it('pin update keeps the options of the other pin', async () => {
   const { api, host } = await startCluster()
   await api.pin(pinOf(A, { name: 'old', metadata: { a: 'b' } }))

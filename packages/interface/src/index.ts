@@ -85,6 +85,7 @@ export type {
   NewInvitation,
 } from './api/operations/peers.ts'
 export type {
+  HoldExplanation,
   OperationExplanation,
   PeerExplanation,
   PinExplanation,

@@ -31,6 +31,10 @@ function peerLines({ peer, peername, status, error, tracker, ...rest }: PeerExpl
   if (rest.inPinset !== undefined) add('In pinset', rest.inPinset ? 'yes' : 'no')
   add('IPFS', rest.ipfs ?? '')
   if (tracker !== undefined) add('Work', withoutCause(workText(tracker, nowMs), rest))
+  for (const { cause, until, fix } of rest.holds ?? []) {
+    add('Stored', until === undefined ? cause : `${cause}; that ends ${relativeTime(until, nowMs)}`)
+    add('To free', fix)
+  }
   add('Cause', rest.cause)
   add('Fix', rest.cause === '' ? '' : rest.fix)
   return lines

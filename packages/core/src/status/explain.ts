@@ -21,12 +21,14 @@ import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import type { ControlledTracker } from '@cluster/replica'
 import { callAll, within } from '@cluster/runtime'
+import { type ExplainHoldsDeps, explainHolds } from '../holds/index.ts'
 import { type StatusQueryDeps, statusOnAll } from './status.ts'
 
 export interface ExplainDeps extends StatusQueryDeps {
   readonly tracker: StatusQueryDeps['tracker'] & Pick<ControlledTracker, 'explain'>
   readonly remote: StatusQueryDeps['remote'] & Pick<RemotePeers, 'explain'>
   readonly ipfs: Pick<IpfsPort, 'blockGet' | 'pinLsCid'>
+  readonly holds: ExplainHoldsDeps['holds']
   readonly allocator: Pick<Allocator, 'metricNames'>
 }
 
@@ -73,6 +75,7 @@ export async function explainPin(deps: ExplainDeps, cid: CidText, options: Abort
       inPinset: local?.inPinset,
       ipfs: local?.ipfs,
       tracker: local?.tracker,
+      ...(local?.holds && { holds: local.holds }),
       cause,
       fix,
     }
@@ -91,13 +94,14 @@ export async function explainHere(
   const withTimeout = <T>(call: (to: AbortOptions) => Promise<T>): Promise<T> =>
     within(clock, IPFS_TIMEOUT_MS, options, call)
   const unknown = (err: unknown): Status => ({ status: TrackerStatus.clusterError, error: errorText(err) })
-  const [ipfs, status, tracker] = await Promise.all([
+  const [ipfs, status, tracker, holds] = await Promise.all([
     withTimeout((to) => heldAs(deps, cid, pin, to)).catch(errorText),
     withTimeout<Status>((to) => deps.tracker.status(cid, to)).catch(unknown),
     deps.tracker.explain(cid),
+    withTimeout((to) => explainHolds(deps, cid, pin, to)).catch(() => undefined),
   ])
   options.signal?.throwIfAborted()
-  return { inPinset: pin !== undefined, ipfs, tracker, ...causeOf(deps, status, tracker) }
+  return { inPinset: pin !== undefined, ipfs, tracker, ...(holds && { holds }), ...causeOf(deps, status, tracker) }
 }
 
 /** Returns how IPFS has pinned the CID. IPFS can only be queried for one pin type at a time. */

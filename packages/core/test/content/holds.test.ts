@@ -1,5 +1,5 @@
-import { type BulkChange, pinOf } from '@cluster/interface'
-import { afterEach, describe, expect, it } from 'vitest'
+import { type BulkChange, IpfsPinStatus, pinOf } from '@cluster/interface'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { defaultHistorySettings } from '../../../peer-kit/src/settings/history.ts'
 import { dagOf, noise } from '../../../replica/test/capacity/dags.ts'
 import { file } from '../../../replica/test/support/uploads.ts'
@@ -15,8 +15,8 @@ afterEach(() => world.stop())
 const only = (peer: string) => ({ replicationFactorMin: 1, replicationFactorMax: 1, userAllocations: [peer] })
 
 /** The first of two peers stores the content. */
-async function start() {
-  world = await World.start(2, { history: { ...defaultHistorySettings, gracePeriodMs: GRACE_MS } })
+async function start({ autoGc = false } = {}) {
+  world = await World.start(2, { autoGc, history: { ...defaultHistorySettings, gracePeriodMs: GRACE_MS } })
   for (const [cid, data] of dag.blocks) world.first.ipfs.blocks.set(cid, data)
   return world.first
 }
@@ -79,5 +79,78 @@ describe.each(['manual', 'full', 'forced'] as const)('a %s collection', (kind) =
     world.peer(1).ipfs.stuck.add(dag.cid)
     await pinOn(B)
     expect(await collect()).toEqual({ isPinned: false, kept: unlessForced })
+  })
+})
+
+describe('explaining a CID', () => {
+  /** Asks the second peer about the first. */
+  async function holds(through = 1) {
+    const { peers } = await world.run(world.peer(through).cluster.explain(dag.cid))
+    return peers.find(({ peer }) => peer === A)?.holds
+  }
+  const reasons = async (through?: number) => (await holds(through))?.map(({ reason }) => reason)
+  const afterGrace = () => expect.closeTo(world.clock.now() + GRACE_MS, -4)
+
+  it('follows a removal from its grace period to its collection', async () => {
+    const { ipfs } = await start()
+    await pinOn(A)
+    expect(await holds()).toBeUndefined()
+    await removeInBulk()
+    const fix = expect.stringContaining('history --purge')
+    expect(await holds()).toMatchObject([{ reason: 'undo', until: afterGrace(), fix }])
+    await world.clock.advance(2 * GRACE_MS)
+    expect(await holds()).toMatchObject([{ reason: 'collection-pending', fix: expect.stringContaining('ipfs gc') }])
+    ipfs.blocks.clear()
+    expect(await holds()).toEqual([])
+  })
+
+  it('says until when automatic collections spare it', async () => {
+    const { cluster } = await start({ autoGc: true })
+    expect(await reasons()).toEqual(['unknown-age'])
+    await pinOn(A)
+    await cluster.unpin(dag.cid)
+    await world.clock.advance(1_000)
+    expect(await holds()).toMatchObject([{ reason: 'grace-period', until: afterGrace() }])
+  })
+
+  it('names a handover, without changing the ledger', async () => {
+    const { ledger } = await start()
+    await pinOn(A)
+    world.peer(1).ipfs.stuck.add(dag.cid)
+    await pinOn(B)
+    const set = vi.spyOn(ledger, 'set')
+    expect(await reasons()).toEqual(['handover'])
+    expect(set).not.toHaveBeenCalled()
+  })
+
+  it('names the only copy of a pin whose peer is down', async () => {
+    await start()
+    await pinOn(B)
+    expect(await reasons()).toEqual(['collection-pending'])
+    world.crash(1)
+    expect(await reasons(0)).toEqual(['unconfirmed'])
+  })
+
+  it('names a pin that the cluster has not created', async () => {
+    const { ipfs } = await start()
+    ipfs.pinned.set(dag.cid, IpfsPinStatus.recursive)
+    expect(await reasons()).toEqual(['foreign-pin'])
+  })
+
+  it('names a pin that IPFS has lost', async () => {
+    const { ipfs } = await start()
+    await pinOn(A)
+    await removeInBulk()
+    ipfs.pinned.delete(dag.cid)
+    expect(await holds()).toMatchObject([{ reason: 'lost-pin', until: afterGrace() }])
+  })
+
+  it('says if only the unpin is missing', async () => {
+    const { cluster, ipfs } = await start()
+    await pinOn(A)
+    ipfs.failingUnpins.set(dag.cid, new Error('read-only'))
+    await cluster.unpin(dag.cid)
+    await world.clock.advance(1_000)
+    expect(await reasons()).toEqual(['unpin-pending'])
   })
 })

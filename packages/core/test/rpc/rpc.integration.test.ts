@@ -96,6 +96,10 @@ const EXPLANATION: LocalExplanation = {
       nextTryAt: undefined,
     },
   },
+  holds: [
+    { reason: 'undo', until: 1_767_225_600_000, cause: 'c', fix: 'f' },
+    { reason: 'of a later release', until: undefined, cause: 'c', fix: 'f' },
+  ],
   cause: 'c',
   fix: 'f',
 }

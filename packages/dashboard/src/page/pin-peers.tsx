@@ -59,6 +59,16 @@ const Problem = (peer: PeerExplanation) => (
   </>
 )
 
+const Holds = ({ holds = [] }: PeerExplanation) => (
+  <>
+    {holds.map(({ reason, cause, until, fix }) => (
+      <small key={reason}>
+        <Message text={`${t.stored(cause, until === undefined ? undefined : ago(until))} ${t.toFree(fix)}`} />
+      </small>
+    ))}
+  </>
+)
+
 /** The status of a pin on each peer, problems first. */
 export const PinPeers = (props: Pick<PinExplanation, 'pin' | 'peers'> & { inMaintenance: ReadonlySet<PeerId> }) => {
   const [showsAll, setShowsAll] = useState(false)
@@ -96,6 +106,7 @@ export const PinPeers = (props: Pick<PinExplanation, 'pin' | 'peers'> & { inMain
             </Badge>
             <div>
               {isExcused ? peer.allocated && t.maintenance : <Problem {...peer} />}
+              <Holds {...peer} />
               {common === undefined && (
                 <small>
                   <Message text={t.allocation(peer.allocation)} />

@@ -29,6 +29,8 @@ export const pinTexts = {
     inSeconds: (n: number) => (n > 0 ? `in ${n} s` : 'is due'),
     showAll: (n: number) => `Show all ${count(n, 'peer', 'peers')}`,
     allocation: (why: string) => `Allocation: ${why}`,
+    stored: (why: string, until: string | undefined) => `Still stored: ${why}${until ? `. That ends ${until}` : ''}.`,
+    toFree: (how: string) => `To free the space: ${how}.`,
     showFewer: 'Show fewer peers',
     origins: "the pin's origins",
     recover: 'press Recover',

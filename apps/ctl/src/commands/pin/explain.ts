@@ -11,7 +11,9 @@ export class PinExplain extends BaseCommand {
 For every peer, this command shows whether and why the item is allocated to it, its
 status, whether it is in that peer's pinset, how it is pinned in IPFS, and the
 progress of pinning (queue position, attempts, blocks, last error, next attempt).
-If something is wrong, it also shows the most likely cause and a fix.`
+If something is wrong, it also shows the most likely cause and a fix.
+If a peer still stores an item that was removed or has moved, it shows why, until
+when, and how to free the space.`
   static override argsUsage = '<CID|Name>...'
   static override args = { cid: Args.string() }
   static override flags = { ...consistentFlag }

@@ -84,12 +84,32 @@ const trackerExplanation = s.named('TrackerExplanation', () =>
 /** The state of a CID in one peer's pin tracker. */
 export interface TrackerExplanation extends s.Infer<typeof trackerExplanation> {}
 
+const holdExplanation = s.named('HoldExplanation', () =>
+  s.struct({
+    reason: s.doc(
+      s.string,
+      'such as `undo`, `handover` or `grace-period`; `unpin-pending` or `collection-pending` if nothing holds the content. Later releases may add reasons',
+    ),
+    until: s.nullable(time, 'when the hold ends; null if an event ends it'),
+    cause: s.string,
+    fix: s.doc(s.string, 'how to free the space'),
+  }),
+)
+/** A reason why a peer still stores content that is not allocated to it. `until` is in unix milliseconds. */
+export interface HoldExplanation extends s.Infer<typeof holdExplanation> {}
+
+const holds = s.optional(
+  s.list(holdExplanation),
+  'why the peer still stores a CID that is not allocated to it; empty if it lacks the root block. Absent if the CID is allocated to it, or the peer cannot tell',
+)
+
 /** The state of a pin on one peer, as that peer explains it. */
-const localExplanation = s.object({
+const localExplanation = s.struct({
   inPinset: s.boolean,
   /** The pin's type in IPFS, or the error if IPFS is unreachable. */
   ipfs: s.string,
   tracker: trackerExplanation,
+  holds,
   /** The most likely cause if something is wrong, otherwise empty. */
   cause: s.string,
   fix: s.string,
@@ -113,6 +133,7 @@ const peerExplanation = s.named('PeerExplanation', () =>
       'pin state in the IPFS node (recursive, direct or unpinned), or the error that the IPFS node returned',
     ),
     tracker: s.nullable(trackerExplanation),
+    holds,
     cause: s.doc(s.string, 'the most likely cause of the pin status; empty if there is no problem'),
     fix: s.string,
   }),

@@ -16,7 +16,7 @@ export function wireStatus(
   const { logger, consensus, history, peerSet, gatedPinset, policy, failureLog } = inputs.common
   const { capacity } = inputs.capacity
   const { adminStates, identity, monitor, peerNames, backupGuard } = inputs.membership
-  const { gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
+  const { holds, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
   const { allocator, replicas, connectivity } = inputs.replication
   return new StatusService({
     self,
@@ -24,6 +24,7 @@ export function wireStatus(
     state: gatedPinset,
     ipfs: watchedIpfs,
     tracker: gatedTracker,
+    holds,
     settings,
     policy,
     consensus,
