@@ -14,7 +14,7 @@ import { assertWritable } from '@cluster/peer-kit'
 import type { LocalOption, RemotePeers } from '@cluster/peer-kit/rpc'
 import { callWhileResponsive, collectGarbageOn } from '@cluster/peer-kit/rpc'
 import type { History } from '@cluster/replica'
-import { type CollectDeps, type CollectionKind, collectBlocks } from '../holds/index.ts'
+import { type CollectDeps, collectBlocks } from '../holds/index.ts'
 import type { OwnIdentity, PeerNames } from '../membership/peers/index.ts'
 
 export interface GcDeps extends CollectDeps {
@@ -92,8 +92,29 @@ async function collectOn(deps: GcDeps, peer: PeerId, options: CollectOptions): P
 }
 
 /** Collects garbage on this peer. A failure is reported in the result. */
-export async function collectLocalGarbage(deps: GcDeps, options: CollectOptions = {}): Promise<RepoGc> {
-  return (await collectHere(deps, options.isForced ? 'forced' : 'manual', options)).result
+export async function collectLocalGarbage(
+  deps: GcDeps,
+  { isForced, ...options }: CollectOptions = {},
+): Promise<RepoGc> {
+  assertNotDiverged(deps.consensus.divergence())
+  const keys: GcKey[] = []
+  const result: RepoGc = { peer: deps.self, peername: deps.identity.current.peername, keys, more: 0, error: '' }
+  if (isForced) result.isForced = true
+  const onKey = (key: GcKey) => {
+    if (keys.length < KEYS_MAX) return void keys.push(key)
+    result.more++
+    result.error ||= key.error
+  }
+  try {
+    const { freedBytes } = await collectBlocks(deps, isForced ? 'forced' : 'manual', { ...options, onKey })
+    if (freedBytes !== undefined) result.freedBytes = freedBytes
+    const { heldBytes } = deps.capacity.own
+    if (heldBytes !== undefined && (await holdsRemovedPins(deps, options))) result.heldBytes = Math.round(heldBytes)
+  } catch (err) {
+    options.signal?.throwIfAborted()
+    result.error = errorText(err)
+  }
+  return result
 }
 
 /**
@@ -104,32 +125,8 @@ export async function collectUnattended(
   deps: GcDeps,
   { isFull = true, ...options }: { readonly isFull?: boolean } & AbortOptions,
 ): Promise<readonly CidText[]> {
-  const { result, kept } = await collectHere(deps, isFull ? 'full' : 'automatic', options)
-  if (result.error !== '') throw new Error(result.error)
-  return kept
-}
-
-async function collectHere(deps: GcDeps, kind: CollectionKind, { signal }: AbortOptions) {
-  const options = signal ? { signal } : {}
   assertNotDiverged(deps.consensus.divergence())
-  const keys: GcKey[] = []
-  const result: RepoGc = { peer: deps.self, peername: deps.identity.current.peername, keys, more: 0, error: '' }
-  if (kind === 'forced') result.isForced = true
-  const onKey = (key: GcKey) => {
-    if (keys.length < KEYS_MAX) return void keys.push(key)
-    result.more++
-    result.error ||= key.error
-  }
-  try {
-    const { unconfirmed, freedBytes } = await collectBlocks(deps, kind, { ...options, onKey })
-    if (freedBytes !== undefined) result.freedBytes = freedBytes
-    const { heldBytes } = deps.capacity.own
-    if (heldBytes !== undefined && (await holdsRemovedPins(deps, options))) result.heldBytes = Math.round(heldBytes)
-    return { result, kept: unconfirmed }
-  } catch (err) {
-    signal?.throwIfAborted()
-    return { result: { ...result, error: errorText(err) }, kept: [] }
-  }
+  return (await collectBlocks(deps, isFull ? 'full' : 'automatic', options)).unconfirmed
 }
 
 /** The size of the held content is measured in the background, and may be from before a purge or an undo. */

@@ -56,7 +56,7 @@ export interface Collected {
 export async function collectBlocks(
   deps: CollectDeps,
   kind: CollectionKind,
-  { onKey, ...options }: { readonly onKey: (key: GcKey) => void } & AbortOptions,
+  { onKey, ...options }: { readonly onKey?: (key: GcKey) => void } & AbortOptions,
 ): Promise<Collected> {
   const { holds, tracker, store, ipfs, autoGc } = deps
   const onCollected = autoGc?.beginCollection(kind, options)
@@ -77,7 +77,7 @@ export async function collectBlocks(
     void measure()
     held.dispose()
   }
-  for await (const key of sweep(deps, collection, plan, { ...options, indexVersion, onSwept })) onKey(key)
+  for await (const key of sweep(deps, collection, plan, { ...options, indexVersion, onSwept })) onKey?.(key)
   const left = await measure()
   held.dispose()
   await onCollected?.()

@@ -128,7 +128,9 @@ describe('garbage collection', () => {
     await world.first.tracker.repair(dag.cid)
     const [result] = await world.run(world.first.cluster.repoGc({ local: true }))
     expect(result?.error).toContain(`block ${dag.cid} of ${dag.cid} is corrupt`)
-    await expect(world.run(collectUnattended(world.first.deps, {}))).rejects.toThrow('is corrupt')
+    const unattended = world.run(collectUnattended(world.first.deps, {}))
+    await expect(unattended).rejects.toThrow('is corrupt')
+    await expect(unattended).rejects.toMatchObject({ code: 'GC_MUST_WAIT' })
     expect(ipfs.journal).not.toContain('gc')
   })
 
