@@ -16,27 +16,20 @@
  * ```
  */
 
-export { Adoption } from './adoption/adoption.ts'
-export { adoptionStore } from './adoption/folder-store.ts'
 export { checkRepository, recordRepository } from './adoption/repository.ts'
-export type { AdoptionStore, Orphans } from './adoption/store.ts'
-export {
+export type { Orphans } from './adoption/store.ts'
+export type {
   BlockReader,
   BlockSender,
   BlockStore,
-  type Pulling,
-  type Receipt,
+  Pulling,
+  Receipt,
   ReplicaChecker,
-  type Transfer,
-  type Vacancies,
-  VerifiedBlocks,
-  type VerifiedStore,
-  verifiedFile,
+  Transfer,
+  Vacancies,
 } from './blocks/index.ts'
 export { Ballast, type DiskSpace, diskSpaceOf, releaseBallastToOpen } from './capacity/ballast.ts'
-export { Capacity } from './capacity/capacity.ts'
-export { LevelSizeStore } from './capacity/level-size-store.ts'
-export { type PendingCollection, pendingCollectionFile } from './capacity/pending-collection.ts'
+export type { Capacity } from './capacity/capacity.ts'
 export { Reclaimer } from './capacity/reclaimer.ts'
 export type { SizeStore, StoredSize } from './capacity/size-store.ts'
 export {
@@ -52,6 +45,8 @@ export {
 export type { SpaceReport } from './capacity/space-report.ts'
 export { FolderDisk, type StateDisk, spoolGuard } from './capacity/state-disk.ts'
 export { usableBytesOf } from './capacity/usable.ts'
+export { type CapacityPorts, createCapacity, type ReplicaCapacity } from './create-capacity.ts'
+export { createStorage, type ReplicaStorage, type StoragePorts } from './create-storage.ts'
 export type { UndoDeps } from './history/deps.ts'
 export { formerPin, type StoredEntry } from './history/entry.ts'
 export { type GracePeriod, isStartedBy } from './history/grace-periods.ts'
@@ -59,7 +54,6 @@ export { type AutoGcState, History, type HistoryDeps } from './history/history.t
 export { HistoryMaintenance } from './history/maintenance.ts'
 export { purgeAll, purgeHere } from './history/purge.ts'
 export { completeHistory, formerPins } from './history/queries.ts'
-export { removedCids } from './history/removed-cids.ts'
 export {
   type HistoryStores,
   levelHistoryStores,
@@ -68,18 +62,23 @@ export {
   type TemporaryStore,
 } from './history/stores.ts'
 export { historyPage } from './history/sync.ts'
-export type { Hold, HoldReason, HoldSource, Holds, ListOptions, LookUpOptions } from './holds.ts'
+export type {
+  Hold,
+  HoldReason,
+  HoldSource,
+  Holds,
+  ListOptions,
+  LookUpOptions,
+} from './holds.ts'
+export { type ReplicaStores, replicaStoresIn } from './stores.ts'
 export { defaultTrackerConfig, type TrackerConfig } from './tracker/config.ts'
 export type { ControlledTracker } from './tracker/controlled-tracker.ts'
 export type { PinNeeds, Retention, TrackerDeps, UnpinOptions } from './tracker/deps.ts'
 export { confirms, hadReplica, isDamaged, isPin, Ledger } from './tracker/ledger.ts'
-export type { PinLedger } from './tracker/ledger-store.ts'
 export { LevelLedger } from './tracker/level-ledger.ts'
 export { MemoryLedger } from './tracker/memory-ledger.ts'
 export { NO_ACCOUNT } from './tracker/operation.ts'
-export { Operations } from './tracker/operations.ts'
-export { StatePinTracker } from './tracker/pin-tracker.ts'
+export type { StatePinTracker } from './tracker/pin-tracker.ts'
 export type { Outcome } from './tracker/run.ts'
-export { searchRefusal } from './tracker/search-refusal.ts'
 export { trackerConfigOf, trackerSection } from './tracker/section.ts'
 export { TracedPins } from './tracker/traced-pins.ts'

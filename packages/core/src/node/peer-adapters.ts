@@ -1,28 +1,10 @@
 import type { ConsensusSettings, RaftSessionDeps } from '@cluster/consensus-raft'
-import type {
-  Clock,
-  IpfsConnector,
-  Logger,
-  PeerAddresses,
-  PeerId,
-  Random,
-  Startable,
-  Tracing,
-} from '@cluster/interface'
+import type { Clock, IpfsConnector, Logger, PeerAddresses, PeerId, Random, Tracing } from '@cluster/interface'
 import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { ClusterSettings, ConsensusPolicy } from '@cluster/peer-kit'
 import type { IpfsPort, IpfsRemoval } from '@cluster/peer-kit/ipfs'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
-import type {
-  AdoptionStore,
-  HistoryStores,
-  PendingCollection,
-  PinLedger,
-  SizeStore,
-  StateDisk,
-  TrackerConfig,
-  VerifiedStore,
-} from '@cluster/replica'
+import type { ReplicaStores, StateDisk, TrackerConfig } from '@cluster/replica'
 import type { JsonFiles, Workers } from '@cluster/runtime'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from '../membership/monitor/informer/config.ts'
 import type { DiskInformerDeps } from '../membership/monitor/informer/disk.ts'
@@ -37,13 +19,12 @@ type RaftAdapters = Pick<
 >
 
 /** Everything that connects a peer to the outside world. Tests supply their own. */
-export interface PeerAdapters extends RaftAdapters {
+export interface PeerAdapters extends ReplicaStores, RaftAdapters {
   self: PeerId
   version: string
   clock: Clock
   random: Random
   logger: Logger
-  ledger: PinLedger & Startable
   ipfs: IpfsConnector
   pubsub: PubSub
   metricCodec: MetricCodec
@@ -60,24 +41,8 @@ export interface PeerAdapters extends RaftAdapters {
    * trusted time, and the progress of the scrub. If this is omitted, a restart forgets all that.
    */
   files?: JsonFiles
-  /** If this store is omitted, a restart forgets which blocks were verified recently. */
-  verified?: VerifiedStore
-  /** If this store is omitted, a restart forgets that the peer was about to collect garbage. */
-  pendingCollection?: PendingCollection
-  /** Caches the content sizes of pins. If this store is omitted, a restart forgets the sizes. */
-  sizes?: SizeStore
   /** Where to cache which pins a block belongs to, once a gateway has asked. If this is omitted, that is kept in memory. */
   blockIndexFolder?: string
-  /**
-   * Persists the history of unpins and overwritten pins. If these stores are omitted, a restart loses that history. The
-   * restart then also ends all grace periods, during which removed content stays in IPFS.
-   */
-  history?: HistoryStores
-  /**
-   * Lets a peer that rejoins with a fresh state find the pins that it created in IPFS earlier. If this store is
-   * omitted, those pins are never removed.
-   */
-  adoption?: AdoptionStore
   /**
    * Records durably that this peer must refuse anonymous requests, because its cluster has or is getting accounts. It is
    * called repeatedly, also before the pinset is open. Without it, a restarted peer knows only what its log says.
