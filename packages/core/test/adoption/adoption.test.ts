@@ -28,7 +28,7 @@ import { Ledger } from '../../../replica/src/tracker/ledger.ts'
 import { LevelLedger } from '../../../replica/src/tracker/level-ledger.ts'
 import { completeFake } from '../../../replica/test/support/connector.ts'
 import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
-import { trackerPolicy } from '../support/policy.ts'
+import { trackerPolicy } from '../../../replica/test/support/policy.ts'
 import { NO_GRACE, trackerOf } from '../support/tracker.ts'
 
 const [SELF, OTHER] = PEERS

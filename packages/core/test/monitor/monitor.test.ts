@@ -2,10 +2,10 @@ import type { Alert, Clock, Metric, PeerId } from '@cluster/interface'
 import { Workers } from '@cluster/runtime'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
+import { amongMembers } from '../../../replica/test/support/policy.ts'
 import { MetricStore } from '../../src/membership/monitor/metric-store.ts'
 import { PubSubMonitor } from '../../src/membership/monitor/monitor.ts'
 import { encodePing } from '../../src/membership/peers/index.ts'
-import { amongMembers } from '../support/policy.ts'
 import { jsonMetrics } from '../support/world.ts'
 
 const NAMELESS = { peername: '', ipfsId: undefined, ipfsAddresses: [] }

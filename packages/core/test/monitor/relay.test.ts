@@ -2,12 +2,12 @@ import { type Alert, type Clock, ClusterError, type PeerId } from '@cluster/inte
 import { pause, silentLogger, Workers } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
+import { amongMembers } from '../../../replica/test/support/policy.ts'
 import { metricOf } from '../../src/membership/monitor/informer/metric.ts'
 import { MetricStore } from '../../src/membership/monitor/metric-store.ts'
 import { PubSubMonitor } from '../../src/membership/monitor/monitor.ts'
 import { MonitorService } from '../../src/membership/monitor/service.ts'
 import { AdminRecords, AdminStates, decodePing, NEVER_EXPIRES, OwnIdentity } from '../../src/membership/peers/index.ts'
-import { amongMembers } from '../support/policy.ts'
 import { jsonMetrics } from '../support/world.ts'
 
 const TTL_MS = 30_000

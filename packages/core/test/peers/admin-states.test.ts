@@ -6,8 +6,8 @@ import { jsonFilesIn } from '@cluster/runtime/files'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
 import { cidOf } from '../../../replica/test/support/cids.ts'
+import { amongMembers } from '../../../replica/test/support/policy.ts'
 import { AdminRecords, AdminStates, NEVER_EXPIRES, WHOLE_CLUSTER } from '../../src/membership/peers/admin-states.ts'
-import { amongMembers } from '../support/policy.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const factors = (count: number) => ({ replicationFactorMin: count, replicationFactorMax: count })

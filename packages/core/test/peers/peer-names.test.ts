@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { jsonFilesIn } from '@cluster/runtime/files'
 import { expect, it, onTestFinished } from 'vitest'
+import { amongMembers } from '../../../replica/test/support/policy.ts'
 import { PeerNames, type PeerNamesDeps, storedPeerNames } from '../../src/membership/peers/peer-names.ts'
-import { amongMembers } from '../support/policy.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const DAY_MS = 24 * 3_600_000

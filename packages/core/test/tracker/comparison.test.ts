@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest'
-import { Site } from './site.ts'
+import { Site } from '../../../replica/test/support/site.ts'
+import { trackerOf } from '../support/tracker.ts'
 
 it('does not repeat a pin that completed while the startup comparison was reading the pinset', async () => {
-  const site = await Site.start()
+  const site = await Site.start(trackerOf)
   const cid = site.local('new')
   // Delay the second of the two pinset listings that the tracker makes at startup. The first listing finds an empty
   // pinset. The second starts after the tracker has read its ledger, which records the pins that the cluster created in

@@ -1,12 +1,13 @@
 import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { PIN_TIMEOUT_MS, Site } from './site.ts'
+import { PIN_TIMEOUT_MS, Site } from '../../../replica/test/support/site.ts'
+import { trackerOf } from '../support/tracker.ts'
 
 let site: Site
 /** The CID of content that is already pinned. */
 let cid: string
 beforeEach(async () => {
-  site = await Site.start()
+  site = await Site.start(trackerOf)
   cid = site.local('pinned')
   site.pin(cid)
   await site.pass(1_000)

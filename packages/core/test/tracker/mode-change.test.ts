@@ -1,11 +1,12 @@
 import { IpfsPinStatus, pinOf } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { Site } from './site.ts'
+import { Site } from '../../../replica/test/support/site.ts'
+import { trackerOf } from '../support/tracker.ts'
 
 let site: Site
 let cid: string
 beforeEach(async () => {
-  site = await Site.start()
+  site = await Site.start(trackerOf)
   // Like Kubo, report only a pin of the mode that was asked for.
   vi.spyOn(site.ipfs, 'pinLsCid').mockImplementation(async (pin) => {
     const wanted = pin.maxDepth === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive

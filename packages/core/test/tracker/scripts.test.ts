@@ -1,7 +1,7 @@
 import { ClusterError, pinOf, STATUS_NAMES } from '@cluster/interface'
+import { MemoryLedger } from '@cluster/replica'
 import { settle, VirtualClock } from '@cluster/testkit'
 import { expect, test } from 'vitest'
-import { MemoryLedger } from '../../../replica/src/tracker/memory-ledger.ts'
 import { cidOf } from '../../../replica/test/support/cids.ts'
 import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { MemoryState } from '../../../replica/test/support/memory-state.ts'

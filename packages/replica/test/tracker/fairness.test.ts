@@ -1,17 +1,11 @@
 import { type CidText, pinOf, withRequesters } from '@cluster/interface'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { defaultTrackerConfig } from '../../../replica/src/tracker/config.ts'
-import { FRONT_MAX } from '../../../replica/src/tracker/fair-queue.ts'
-import {
-  NO_ACCOUNT,
-  NO_FINDINGS,
-  newOperation,
-  type Operation,
-  PLAIN_SHAPE,
-} from '../../../replica/src/tracker/operation.ts'
-import { OperationQueue } from '../../../replica/src/tracker/queue.ts'
-import { Site } from './site.ts'
+import { defaultTrackerConfig } from '../../src/tracker/config.ts'
+import { FRONT_MAX } from '../../src/tracker/fair-queue.ts'
+import { NO_ACCOUNT, NO_FINDINGS, newOperation, type Operation, PLAIN_SHAPE } from '../../src/tracker/operation.ts'
+import { OperationQueue } from '../../src/tracker/queue.ts'
+import { Site } from '../support/site.ts'
 
 const all = () => true
 const ROUTES = ['batch', 'check', 'member', 'search'] as const

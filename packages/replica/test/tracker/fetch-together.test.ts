@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { Site } from './site.ts'
+import { Site } from '../support/site.ts'
 
 /** Pins that a member holds, as for a peer that has just joined. The first requests take a second. */
 async function joinWith(count: number, sizeOf: (index: number) => number | undefined) {

@@ -1,6 +1,6 @@
 import { ClusterError, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { PIN_TIMEOUT_MS, Site } from './site.ts'
+import { PIN_TIMEOUT_MS, Site } from '../support/site.ts'
 
 let site: Site
 beforeEach(async () => {

@@ -1,13 +1,13 @@
 import { type CidText, ClusterError, type Pin, type PinCallOptions, pinOf } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import type { Holding } from '../../../peer-kit/src/rpc/holdings.ts'
-import { defaultTrackerConfig } from '../../../replica/src/tracker/config.ts'
-import type { Sources } from '../../../replica/src/tracker/deps.ts'
-import { MemoryLedger } from '../../../replica/src/tracker/memory-ledger.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { BatchingIpfs } from '../../../replica/test/support/fake-ipfs.ts'
-import { MemoryState } from '../../../replica/test/support/memory-state.ts'
-import { type TestTracker, trackerOf } from '../support/tracker.ts'
+import { defaultTrackerConfig } from '../../src/tracker/config.ts'
+import type { Sources } from '../../src/tracker/deps.ts'
+import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
+import { cidOf } from './cids.ts'
+import { BatchingIpfs } from './fake-ipfs.ts'
+import { MemoryState } from './memory-state.ts'
+import { type TestTracker, type TrackerOptions, trackerOf } from './tracker.ts'
 
 export const PIN_TIMEOUT_MS = 120_000
 
@@ -41,6 +41,8 @@ class FetchingIpfs extends BatchingIpfs {
   }
 }
 
+type Build = (options: TrackerOptions & { handover(): Promise<{ held: number; needed: number }> }) => TestTracker
+
 /** A pin tracker with a fake IPFS node and one other fake cluster member, running in virtual time. */
 export class Site {
   readonly clock = new VirtualClock()
@@ -67,10 +69,16 @@ export class Site {
   handovers = 0
   confirmed = 1
   config = defaultTrackerConfig
-  tracker = this.#newTracker()
+  tracker: TestTracker
+  readonly #build: Build
 
-  static async start(): Promise<Site> {
-    const site = new Site()
+  constructor(build: Build = trackerOf) {
+    this.#build = build
+    this.tracker = this.#newTracker()
+  }
+
+  static async start(build?: Build): Promise<Site> {
+    const site = new Site(build)
     site.state.onChange((changes) => site.tracker.apply(changes))
     await site.tracker.start()
     await site.pass(0)
@@ -162,7 +170,7 @@ export class Site {
         return this.connected.size < this.connected.add(peer).size
       },
     }
-    return trackerOf({
+    return this.#build({
       state: this.state,
       ipfs: this.ipfs,
       ledger: this.ledger,
