@@ -27,7 +27,7 @@ export interface Cluster extends Omit<ClusterApi, keyof Uploads>, Uploads, ForPr
 export function clusterOf(services: ServiceParts, features: Features, tasks: Pick<Tasks, 'hasStarted'>): Cluster {
   const { status, accounts } = services
   const { sites, takedowns, gatewaySource } = services.publishing
-  // The tracker starts first. An unpin that precedes its claim of Go's pins would leave the content in IPFS.
+  // The tracker starts first. An unpin before it has taken over Go's pins would leave the content in IPFS.
   const peerStatus = (): PeerStatus => (tasks.hasStarted ? status.ofPeer() : { ...status.ofPeer(), ready: false })
   const names = [...HANDLER_NAMES, ...FOR_PROGRAMS, 'gateway', 'viewOf', 'uploadViewOf'] as const
   return {

@@ -15,10 +15,10 @@ import { CidSet } from '@cluster/pinset'
 import { alertOf, callAll, pause, unlessAborted } from '@cluster/runtime'
 import { isPin, Ledger } from '../tracker/ledger.ts'
 import type { StatePinTracker } from '../tracker/pin-tracker.ts'
-import { claimWanted } from '../tracker/sweep.ts'
+import { presumeWanted } from '../tracker/sweep.ts'
 import { type AdoptDeps, type AdoptOptions, adopt } from './adopt.ts'
-import { withdrawClaims } from './claims.ts'
 import { doubtAbout, type HistoryDeps } from './history.ts'
+import { withdrawPresumptions } from './presumptions.ts'
 import type { AdoptionStage, AdoptionStore, Orphans } from './store.ts'
 
 const POLL_MS = 250
@@ -179,10 +179,10 @@ export class Adoption implements Startable, Orphans {
   async #pass(stage: AdoptionStage, signal: AbortSignal): Promise<AdoptionStage> {
     const { store, state, ledger, policy, keepsUnnamedPins, goStoppedAt } = this.#deps
     this.#orphans.clear()
-    // A tracker that has started before the pinset arrived had nothing to claim.
+    // A tracker that has started before the pinset arrived had nothing to presume.
     if (policy.startsUnsynced && stage === 'former' && !keepsUnnamedPins && goStoppedAt === undefined)
-      await claimWanted({ ...this.#deps, config: {} }, { signal })
-    if (stage !== 'done') await withdrawClaims(this.#deps, { signal })
+      await presumeWanted({ ...this.#deps, config: {} }, { signal })
+    if (stage !== 'done') await withdrawPresumptions(this.#deps, { signal })
     let isSameHistory = false
     if (!(await this.#sharesIpfs(signal))) {
       await using former = stage === 'former' ? await store.openFormer() : undefined

@@ -2,7 +2,7 @@ import type { AbortOptions, CidText, Clock, Timer } from '@cluster/interface'
 import { pinnedHere } from '@cluster/peer-kit'
 import { CidSet } from '@cluster/pinset'
 import { OVERFLOW_TEXT } from './overflow.ts'
-import { type CompareDeps, claimWanted, compare, type Difference } from './sweep.ts'
+import { type CompareDeps, compare, type Difference, presumeWanted } from './sweep.ts'
 
 /** What the pinset is compared with: the ledger, or the actual pins in IPFS. */
 type Against = 'ledger' | 'ipfs'
@@ -23,8 +23,8 @@ export class Comparison {
   #running: AbortController | undefined
   /** The comparison that is still needed before the tracker knows all pending work. */
   #due: Against | undefined = 'ledger'
-  /** Set while the ledger has claims that were never compared with IPFS. */
-  #hasNewClaims = false
+  /** Set while the ledger has presumptions that were never compared with IPFS. */
+  #hasNewPresumptions = false
   #hasEverFinished = false
   /** The number of running comparisons that `restart` or `run` has started. */
   #runs = 0
@@ -49,9 +49,10 @@ export class Comparison {
    * Call this before the executor uses the ledger, and before the peer is ready: a pin that has left the pinset can no
    * longer be recognized as Go's. The first comparison reports a failure.
    */
-  async claimGoPins(): Promise<void> {
-    const claim = async () => (this.#followsGo || (await this.#deps.ledger.isUnused())) && claimWanted(this.#deps, {})
-    this.#hasNewClaims = await claim().catch(() => false)
+  async presumeGoPins(): Promise<void> {
+    const presume = async () =>
+      (this.#followsGo || (await this.#deps.ledger.isUnused())) && presumeWanted(this.#deps, {})
+    this.#hasNewPresumptions = await presume().catch(() => false)
   }
 
   /** Starts a comparison in the background, in place of a running one. */
@@ -107,7 +108,11 @@ export class Comparison {
     const coverOverflow = verify ? operations.overflow.beginComparison() : undefined
     operations.on('pinned', onPinned)
     try {
-      for await (const difference of compare(this.#deps, { ...options, verify, hasNewClaims: this.#hasNewClaims })) {
+      for await (const difference of compare(this.#deps, {
+        ...options,
+        verify,
+        hasNewPresumptions: this.#hasNewPresumptions,
+      })) {
         const { cid, pin, isDamaged } = difference
         if ((verify || isDamaged) && operations.has(cid)) continue
         if (isDamaged && pin !== undefined) operations.repair(pin, { isKnown: true })
@@ -124,7 +129,7 @@ export class Comparison {
     coverOverflow?.()
     this.#hasEverFinished = true
     this.#deps.lossCheck.end()
-    this.#hasNewClaims = false
+    this.#hasNewPresumptions = false
     // A snapshot or an outage may have started a newer comparison meanwhile.
     if (running === this.#running) this.#due = undefined
   }

@@ -15,11 +15,11 @@ export const isGoPin = (pin: Pin, { keepsUnnamedPins, goStoppedAt }: GoConfig): 
 
 type Deps = Pick<TrackerDeps, 'self' | 'ledger' | 'config' | 'policy' | 'logger'>
 
-/** Claims Go's IPFS pins as they enter the pinset, so that the claim precedes any unpin. */
+/** Presumes to own Go's IPFS pins as they enter the pinset, so that the presumption precedes any unpin. */
 export class ArrivingGoPins {
   readonly #deps: Deps
   /**
-   * The claims made during the current sync. A sync can pass through pins that Go removed long ago, and a user may have
+   * The presumptions made during the current sync. A sync can pass through pins that Go removed long ago, and a user may have
    * pinned those CIDs in IPFS since.
    */
   #provisional: CidSet | undefined
@@ -32,16 +32,17 @@ export class ArrivingGoPins {
     const { self, config, policy, logger } = this.#deps
     let write: Promise<void> | undefined
     if (change.type === 'pin' && isGoPin(change.pin, config) && pinnedHere(change.pin, self))
-      write = this.#claim(change.pin.cid)
-    // After a rollback, Go has carried out such an unpin itself, so the claim from the earlier run is void.
-    else if (change.type === 'unpin' && policy.sync.isFirstSync) write = this.#deps.ledger.withdrawClaim(change.cid)
+      write = this.#presume(change.pin.cid)
+    // After a rollback, Go has carried out such an unpin itself, so the presumption from the earlier run is void.
+    else if (change.type === 'unpin' && policy.sync.isFirstSync)
+      write = this.#deps.ledger.withdrawPresumption(change.cid)
     else if (change.type === 'unpin' && this.#provisional !== undefined) write = this.#withdraw(change.cid)
     write?.catch((err: unknown) =>
       logger.warn('cannot record a pin of a Go peer; an unpin may leave it in IPFS', { err }),
     )
   }
 
-  #claim(cid: CidText): Promise<void> {
+  #presume(cid: CidText): Promise<void> {
     const { policy, config } = this.#deps
     if (!policy.sync.isSynced && this.#provisional === undefined) {
       const end = () => {
@@ -51,10 +52,10 @@ export class ArrivingGoPins {
       this.#provisional = new CidSet()
       policy.sync.whenSynced().then(end, end)
     }
-    return this.#deps.ledger.claim(cid, config, () => this.#provisional?.add(cid))
+    return this.#deps.ledger.presume(cid, config, () => this.#provisional?.add(cid))
   }
 
   async #withdraw(cid: CidText): Promise<void> {
-    await this.#deps.ledger.withdrawClaim(cid, () => this.#provisional?.has(cid) === true)
+    await this.#deps.ledger.withdrawPresumption(cid, () => this.#provisional?.has(cid) === true)
   }
 }

@@ -12,7 +12,7 @@ export interface LedgerEntry {
   readonly state: 'requested' | 'pinned' | 'damaged' | 'unpinned' | 'temporary'
   /**
    * The IPFS pin is the cluster's even without the cluster's pin name, since a Go peer or a release before 1.0.0 may
-   * have created it. `Ledger.claim` sets this. Never set in the states `unpinned` and `temporary`.
+   * have created it. `Ledger.presume` sets this. Never set in the states `unpinned` and `temporary`.
    */
   readonly isAdopted: boolean
   /** Only the root block is known to be pinned. Set only in the state `pinned`. */
@@ -32,7 +32,7 @@ const entry = (state: LedgerEntry['state'], flags?: Partial<LedgerEntry>): Ledge
 /** All valid entries, by the names under which they are stored. */
 export const ENTRIES = {
   started: entry('requested'),
-  claimed: entry('requested', { isAdopted: true }),
+  presumed: entry('requested', { isAdopted: true }),
   restarted: entry('requested', { wasPinned: true }),
   'adopted-restarted': entry('requested', { isAdopted: true, wasPinned: true }),
   held: entry('pinned'),
@@ -53,7 +53,7 @@ export function markOf({ state, isAdopted, isDirect, wasPinned }: LedgerEntry): 
   if (state === 'temporary') return 'adding'
   if (state === 'unpinned') return 'unpinned-damaged'
   if (state === 'requested' && wasPinned) return isAdopted ? 'adopted-restarted' : 'restarted'
-  if (state === 'requested') return isAdopted ? 'claimed' : 'started'
+  if (state === 'requested') return isAdopted ? 'presumed' : 'started'
   if (state === 'damaged') return isAdopted ? 'adopted-damaged' : 'damaged'
   const mark = isAdopted ? 'adopted' : 'held'
   return isDirect ? `${mark}-direct` : mark

@@ -42,7 +42,7 @@ export class Ledger {
    * may still succeed, and must not mark the CID as intact.
    */
   readonly #damaged = new Set<CidText>()
-  #claimChanges = 0
+  #presumptionChanges = 0
   readonly #forgotten = new Set<CidSet>()
 
   constructor(store: PinLedger, pinset?: Pick<Pinset, 'appliedIndex'>) {
@@ -83,9 +83,9 @@ export class Ledger {
     return false
   }
 
-  /** Whether the peer has yet to pin anything. Claims do not count, since they can precede the tracker's start. */
+  /** Whether the peer has yet to pin anything. Presumptions do not count, since they can precede the tracker's start. */
   async isUnused(): Promise<boolean> {
-    return !(await this.some((entry) => isPin(entry) && markOf(entry) !== 'claimed'))
+    return !(await this.some((entry) => isPin(entry) && markOf(entry) !== 'presumed'))
   }
 
   /**
@@ -124,7 +124,7 @@ export class Ledger {
 
   /** Does what `requested` and `pinned` do around `pin`, for a batch of recursive pins. Returns the damaged ones. */
   async whilePinning(cids: readonly CidText[], pin: () => Promise<void> | undefined): Promise<readonly CidText[]> {
-    // The entries are read again after the request, during which a claim may have changed them.
+    // The entries are read again after the request, during which a presumption may have changed them.
     const advance = async (state: 'requested' | 'pinned') => {
       const before = (await Promise.all(cids.map((cid) => this.#store.get(cid)))).map(entryOf)
       await Promise.all(new Set(cids.map((cid, i) => this.#advance(cid, before[i], state))))
@@ -157,9 +157,9 @@ export class Ledger {
   /**
    * Records that an IPFS pin of this CID is the cluster's even without its pin name, since a Go peer may have created
    * it. If entries were lost to corruption, the name is still required, because the cluster's unnamed pins can then no
-   * longer be told from users' pins. `onNew` is called unless the CID was claimed before.
+   * longer be told from users' pins. `onNew` is called unless the CID was presumed before.
    */
-  async claim(
+  async presume(
     cid: CidText,
     { keepsUnnamedPins }: Pick<TrackerConfig, 'keepsUnnamedPins'> = {},
     onNew?: () => void,
@@ -168,15 +168,15 @@ export class Ledger {
     const isAdopted = !this.hasLost && !keepsUnnamedPins
     if (before !== undefined && (before.isAdopted || !isAdopted || !isPin(before))) return
     onNew?.()
-    this.#claimChanges++
+    this.#presumptionChanges++
     await this.set(cid, { state: 'requested', ...before, isAdopted })
   }
 
-  /** Reverts `claim`, if `isDue` still holds once the entry has been read. */
-  async withdrawClaim(cid: CidText, isDue = () => true): Promise<void> {
+  /** Reverts `presume`, if `isDue` still holds once the entry has been read. */
+  async withdrawPresumption(cid: CidText, isDue = () => true): Promise<void> {
     const entry = await this.get(cid)
     if (!entry?.isAdopted || !isDue()) return
-    this.#claimChanges++
+    this.#presumptionChanges++
     await this.set(cid, { ...entry, isAdopted: false })
   }
 
@@ -199,12 +199,12 @@ export class Ledger {
     return this.#store.set(cid, markOf({ state, isAdopted, isDirect, wasPinned }), requestIndex)
   }
 
-  /** Reads the entry again if a claim has changed during the read, since the write would revert that change. */
+  /** Reads the entry again if a presumption has changed during the read, since the write would revert that change. */
   async #readAndAdvance(cid: CidText, next: Transition, isDirect = false): Promise<void> {
     for (;;) {
-      const changes = this.#claimChanges
+      const changes = this.#presumptionChanges
       const before = await this.get(cid)
-      if (changes === this.#claimChanges) return this.#advance(cid, before, next, isDirect)
+      if (changes === this.#presumptionChanges) return this.#advance(cid, before, next, isDirect)
     }
   }
 

@@ -28,7 +28,7 @@ const MARKS: readonly LedgerMark[] = [
   'started',
   'adopted',
   'held',
-  'claimed',
+  'presumed',
   'adding',
   'damaged',
   'adopted-damaged',

@@ -39,7 +39,7 @@ export class LossCheck {
     }
     if (isInGracePeriod() || (await this.#removedCids())?.has(cid) !== false) return false
     const entry = await ledger.get(cid)
-    // A claim may stand for no pin at all.
+    // A presumption may stand for no pin at all.
     if (entry === undefined || (entry.state === 'requested' && entry.isAdopted)) return false
     // A peer that fills its history may have started a grace period meanwhile.
     if (this.#hasEnded || this.#removedSince.has(cid) || isInGracePeriod()) return false

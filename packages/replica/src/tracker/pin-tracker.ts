@@ -94,7 +94,7 @@ export class StatePinTracker implements PinTracker, Startable {
   async start(): Promise<void> {
     this.#started = true
     const { ipfs, logger } = this.#deps
-    await this.#comparison.claimGoPins()
+    await this.#comparison.presumeGoPins()
     if (!ipfs.mayUnpin()) logger.warn('unpin_disable is set: pins removed from the pinset stay pinned in IPFS')
     this.#executor.start()
     this.#comparison.restart('ledger')

@@ -25,8 +25,8 @@ export interface CompareDeps
 interface CompareOptions extends AbortOptions {
   /** Whether to ask IPFS for its actual pins, instead of trusting the ledger. */
   readonly verify: boolean
-  /** Set if `claimWanted` has just filled the ledger. */
-  readonly hasNewClaims: boolean
+  /** Set if `presumeWanted` has just filled the ledger. */
+  readonly hasNewPresumptions: boolean
 }
 
 /**
@@ -36,14 +36,14 @@ interface CompareOptions extends AbortOptions {
  */
 export async function* compare(
   deps: CompareDeps,
-  { verify, hasNewClaims, ...options }: CompareOptions,
+  { verify, hasNewPresumptions, ...options }: CompareOptions,
 ): AsyncIterable<Difference> {
   let cursor = new Cursor(deps.ledger, options)
-  let listsIpfs = verify || hasNewClaims
+  let listsIpfs = verify || hasNewPresumptions
   if (!listsIpfs && (await cursor.more())) listsIpfs = deps.ipfs.listsPinsAtStart()
   else if (!listsIpfs) {
-    listsIpfs = await claimWanted(deps, options)
-    // Read the claims, to find the CIDs that were unpinned while they were being claimed.
+    listsIpfs = await presumeWanted(deps, options)
+    // Read the presumptions, to find the CIDs that were unpinned while they were being presumed.
     cursor = new Cursor(deps.ledger, options)
   }
   const listed = listsIpfs ? await listIpfsPins(deps, options) : undefined
@@ -63,7 +63,7 @@ export async function* compare(
  * the pinset was imported. Without ledger entries, a pin that leaves the pinset during the following comparison would
  * never be unpinned. Unless it is known when Go last ran here, all of these pins count as Go's.
  */
-export async function claimWanted(
+export async function presumeWanted(
   {
     state,
     self,
@@ -73,7 +73,7 @@ export async function claimWanted(
   options: AbortOptions,
 ): Promise<boolean> {
   const record = (pin: Pin) =>
-    ledger.claim(pin.cid, config.goStoppedAt === undefined ? config : { keepsUnnamedPins: !isGoPin(pin, config) })
+    ledger.presume(pin.cid, config.goStoppedAt === undefined ? config : { keepsUnnamedPins: !isGoPin(pin, config) })
   let wantsAny = false
   for await (const chunk of state.list(options)) {
     const wanted = chunk.filter((pin) => pinnedHere(pin, self))
@@ -149,7 +149,7 @@ async function* differenceOf(
   if (!pinnedHere(pin, self)) yield* leftOver(deps, cid)
   else if (entry === undefined && isGoPin(pin, deps.config)) {
     // The pin has come in a snapshot, or before the tracker's start. Its operation reads the pinset again.
-    await ledger.claim(cid, deps.config)
+    await ledger.presume(cid, deps.config)
     yield { cid, pin }
   } else if (isDamaged(entry) && (await ledger.isDamaged(cid))) yield { cid, pin, isDamaged: true }
   else if (listed === undefined ? !confirms(entry, pin) : !listed.has(pin)) yield { cid, pin }

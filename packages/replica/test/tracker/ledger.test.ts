@@ -30,7 +30,7 @@ describe('ownership of an IPFS pin', () => {
     [false, undefined, 'unnamed'],
     // The following cases are pins created by an earlier release, or by the Go peer that this peer replaced.
     [true, 'adopted', 'unnamed'],
-    [true, 'claimed', 'unnamed'],
+    [true, 'presumed', 'unnamed'],
     [true, 'adopted', 'cluster'],
     [false, 'adopted', 'user'],
   ])('is %s for the ledger mark %s and the pin owner %s', async (isOwn, mark, owner) => {
@@ -45,7 +45,7 @@ describe('ownership of an IPFS pin', () => {
 it('remembers that a pin is unnamed across another pin and an unpin', async () => {
   const { ledger, own } = withPin('adopted')
   await own.unpinning(a)
-  expect(ledger.marks.get(a)).toBe('claimed')
+  expect(ledger.marks.get(a)).toBe('presumed')
   await own.pinned({ cid: a, maxDepth: -1 })
   expect(ledger.marks.get(a)).toBe('adopted')
 })
@@ -53,19 +53,19 @@ it('remembers that a pin is unnamed across another pin and an unpin', async () =
 it.each([
   [true, false],
   [false, true],
-])('claims unnamed pins (%s) depending on whether the ledger was lost (%s)', async (isOwn, hasLost) => {
+])('presumes to own unnamed pins (%s) depending on whether the ledger was lost (%s)', async (isOwn, hasLost) => {
   const ledger = Object.assign(new MemoryLedger(), { hasLost })
   const own = new Ledger(ledger)
-  await own.claim(a)
-  await own.claim(b)
+  await own.presume(a)
+  await own.presume(b)
   expect(await own.ownsPin({ ownerOf: async () => 'unnamed' }, a, {})).toBe(isOwn)
   expect(await own.ownsPin({ ownerOf: async () => 'cluster' }, b, {})).toBe(true)
 })
 
-it('keeps a claim that is made while the pin request is running', async () => {
+it('keeps a presumption that is made while the pin request is running', async () => {
   const ledger = new MemoryLedger()
   const own = new Ledger(ledger)
-  await own.whilePinning([a], () => own.claim(a))
+  await own.whilePinning([a], () => own.presume(a))
   expect(await ledger.get(a)).toBe('adopted')
 })
 
@@ -73,7 +73,7 @@ it.each<[LedgerMark, boolean]>([
   ['held', true],
   ['adopted', true],
   ['held-direct', false],
-  ['claimed', false],
+  ['presumed', false],
 ])('remembers across failed pin requests and a restart whether %s was a whole replica', async (mark, wasWhole) => {
   const { ledger, own } = withPin(mark)
   await expect(own.whilePinning([a], () => Promise.reject(new Error('not found')))).rejects.toThrow('not found')

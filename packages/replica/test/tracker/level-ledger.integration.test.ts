@@ -149,10 +149,10 @@ describe('the ledger on LevelDB', () => {
     for (const last of [A, B]) {
       await ledger.stop()
       await ledger.start()
-      await ledger.set(last, 'claimed')
+      await ledger.set(last, 'presumed')
     }
     await ledger.stop()
-    const whole = { ...Object.fromEntries(cids.map((cid) => [cid, 'held'])), [A]: 'claimed', [B]: 'claimed' }
+    const whole = { ...Object.fromEntries(cids.map((cid) => [cid, 'held'])), [A]: 'presumed', [B]: 'presumed' }
     const { [B]: _, ...withoutLast } = whole
     let noticed = 0
     for await (const flip of flips(join(root, 'pinned'), new SeededRandom(Number(process.env.SEED ?? 1)), 8)) {

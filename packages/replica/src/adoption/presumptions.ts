@@ -4,12 +4,12 @@ import { CidSet } from '@cluster/pinset'
 import type { Ledger } from '../tracker/ledger.ts'
 
 /**
- * On its first start, the tracker claims the CIDs of Go's pins. An IPFS pin of such a CID belongs to the
- * cluster even if it has no name, since a Go peer may have created it. This function withdraws the claim of each CID
+ * On its first start, the tracker presumes that it owns the CIDs of Go's pins. An IPFS pin of such a CID belongs to the
+ * cluster even if it has no name, since a Go peer may have created it. This function withdraws the presumption of each CID
  * that has no unnamed pin in IPFS. Otherwise, if a user later ran `ipfs pin add` for that CID, the user's pin would be
  * mistaken for the cluster's.
  */
-export async function withdrawClaims(
+export async function withdrawPresumptions(
   { ledger, ipfs }: { ledger: Ledger; ipfs: Pick<IpfsPort, 'pinLs' | 'namedPins' | 'namesPins'> },
   options: AbortOptions,
 ): Promise<void> {
@@ -17,16 +17,16 @@ export async function withdrawClaims(
   const [pinned, named] = [new CidSet(), new CidSet()]
   let isListed = false
   try {
-    for await (const claims of ledger.list(({ isAdopted }) => isAdopted, options)) {
-      if (claims.length > 0 && !isListed) {
+    for await (const presumptions of ledger.list(({ isAdopted }) => isAdopted, options)) {
+      if (presumptions.length > 0 && !isListed) {
         // First list all pins, and then the named pins. The tracker may create a named pin between the two listings. In
         // the reverse order, that pin would be mistaken for an unnamed one.
         for await (const { cid } of ipfs.pinLs(options)) pinned.add(cid)
         for await (const { cid } of ipfs.namedPins(options)) named.add(cid)
         isListed = true
       }
-      const withdrawn = claims.filter(([cid]) => named.has(cid) || !pinned.has(cid))
-      await Promise.all(withdrawn.map(([cid]) => ledger.withdrawClaim(cid)))
+      const withdrawn = presumptions.filter(([cid]) => named.has(cid) || !pinned.has(cid))
+      await Promise.all(withdrawn.map(([cid]) => ledger.withdrawPresumption(cid)))
     }
   } finally {
     pinned.clear()
