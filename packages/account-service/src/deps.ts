@@ -38,7 +38,7 @@ export interface AccountServiceDeps extends Required<AccountStoreDeps>, Pick<Pub
   readonly claims: Claims
   readonly pins: Pick<Operations, 'backup' | 'readBarrier' | 'resolve'> & { withFactors(pin: Pin): Pin }
   readonly placement: Placement
-  readonly replicas: Holdings
+  readonly holdings: Holdings
   readonly content: Content
   readonly status: Pick<Operations, 'status'>
   readonly sites: { of(account: string): Omit<SiteApi, 'grant'> }

@@ -53,7 +53,7 @@ export async function observe(
   pending: readonly Pending[],
   options: AbortOptions,
 ): Promise<readonly Report[]> {
-  const { state, store, replicas } = deps
+  const { state, store, holdings } = deps
   const findings = new Map<StoredRequest, Finding>()
   const asked: Asked[] = []
   for (const { request, reads } of pending) {
@@ -61,11 +61,11 @@ export async function observe(
     if (pin?.type === PinType.meta) findings.set(request, await ofSharded(deps, request, options))
     if (pin?.type !== PinType.data) continue
     const checksQuota = !request.isSizeFinal && store.find(request.account)?.quota.bytes !== undefined
-    const allocated = replicas.verdicts.expectedPeers(pin)
+    const allocated = holdings.verdicts.expectedPeers(pin)
     asked.push({ request, reads, pin, ageMs: ageOf(deps, request), checksQuota, allocated })
   }
-  const inquiry = replicas.ask(options)
-  const up = replicas.verdicts.reachable('up')
+  const inquiry = holdings.ask(options)
+  const up = holdings.verdicts.reachable('up')
   const reported = await inquiry.reported(
     asked.map(({ request, checksQuota, allocated }) => ({
       question: questionOf(request, checksQuota ? 'bound' : undefined),
@@ -75,7 +75,7 @@ export async function observe(
   const all = asked.map((each, i): Watched => {
     const answers = reported[i] ?? new Map<PeerId, Progress>()
     const rules = { minimum: each.request.replicationFactorMin, ageMs: each.ageMs }
-    return { ...each, answers, status: replicas.verdicts.byProgress(each.pin, answers, rules).status }
+    return { ...each, answers, status: holdings.verdicts.byProgress(each.pin, answers, rules).status }
   })
   const confirmed = await confirm(inquiry, all)
   for (const watched of all) findings.set(watched.request, findingOf(watched, confirmed.get(watched)))

@@ -13,7 +13,7 @@ import type { ConsensusPolicy, PartSettings, Reads, Writes } from '@cluster/peer
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { PublishDeps } from '@cluster/publishing'
 import type { Capacity, History, UndoDeps } from '@cluster/replica'
-import type { ReplicaObserver } from '../holdings/observer.ts'
+import type { Holdings } from '../holdings/service.ts'
 import type { BackupGuard, PeerNames } from '../membership/peers/index.ts'
 import type { Placement } from '../placement/index.ts'
 import type { StatusService } from '../status/index.ts'
@@ -47,7 +47,7 @@ export interface ExpiryDeps extends WriteDeps {
 export type BulkDeps = WriteDeps &
   UndoDeps & {
     readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'stateAge' | 'status' | 'formerPins'>
-    readonly replicas: Pick<ReplicaObserver, 'ask' | 'verdicts'>
+    readonly holdings: Pick<Holdings, 'ask' | 'verdicts'>
     readonly peerNames: Pick<PeerNames, 'nameOf'>
     readonly backupGuard: Pick<BackupGuard, 'assertMaySave'>
     /** Opens a point-in-time view of the whole pinset. The caller must close it. */

@@ -14,7 +14,7 @@ import { DEVIATIONS, type Deviation, IPFS_DOWN } from '@cluster/peer-kit/rpc'
 import { CidSet, fingerprintOf } from '@cluster/pinset'
 import type { ReplicaState } from './observed.ts'
 
-/** The most recently collected report of each member. Only `ReplicaObserver` writes it. */
+/** The most recently collected report of each member. Only `Holdings` writes it. */
 export class LatestReports {
   latest: ReadonlyMap<PeerId, Report> = new Map()
 }

@@ -65,7 +65,7 @@ export class Verdicts {
     const { self, peerSet, reports, isConnected } = this.#deps
     const members = peerSet.storagePeers()
     if (rule === 'connected') return new Set([...livePeers(this.#deps), ...members.filter(isConnected)])
-    const deps = { ...this.#deps, replicas: { reports: reports.latest } }
+    const deps = { ...this.#deps, holdings: { reports: reports.latest } }
     return new Set(members.filter((peer) => peer === self || isUp(deps, peer)))
   }
 

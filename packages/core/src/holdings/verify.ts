@@ -29,7 +29,7 @@ import type { ControlledTracker, ReplicaChecker } from '@cluster/replica'
 import { callAll, pause } from '@cluster/runtime'
 import type { AdminStates, OwnIdentity, PeerNames } from '../membership/peers/index.ts'
 import { countOf } from './observed.ts'
-import type { ReplicaObserver } from './observer.ts'
+import type { Holdings } from './service.ts'
 
 export interface VerifyDeps extends NamedPinDeps {
   readonly self: PeerId
@@ -42,7 +42,7 @@ export interface VerifyDeps extends NamedPinDeps {
   readonly checker: Pick<ReplicaChecker, 'check'>
   readonly remote: Pick<RemotePeers, 'verify' | 'version'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
-  readonly replicas: Pick<ReplicaObserver, 'survey'>
+  readonly holdings: Pick<Holdings, 'survey'>
   readonly adminStates: Pick<AdminStates, 'peers'>
   readonly random: Random
   readonly clock: Clock
@@ -126,7 +126,7 @@ function settler(clock: Clock) {
 }
 
 async function countAmong(deps: VerifyDeps, cids: CidSet, options: AbortOptions): Promise<ReplicaHealth> {
-  using survey = await deps.replicas.survey(options)
+  using survey = await deps.holdings.survey(options)
   const health = { underReplicated: 0, unavailable: 0 }
   for await (const chunk of survey.exceptions()) {
     const counts = chunk.filter(({ pin }) => cids.has(pin.cid)).map(countOf)

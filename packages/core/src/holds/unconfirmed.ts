@@ -4,7 +4,7 @@ import type { Hold, HoldSource, Ledger, ListOptions, PinNeeds, ReplicaChecker } 
 import { hadReplica } from '@cluster/replica'
 import { inParallel } from '@cluster/runtime/parallel'
 import { confirmedOf, mayHold, type ObservedPin } from '../holdings/observed.ts'
-import type { ReplicaObserver } from '../holdings/observer.ts'
+import type { Holdings } from '../holdings/service.ts'
 import type { Survey } from '../holdings/survey.ts'
 
 const CONCURRENCY = 4
@@ -12,7 +12,7 @@ const CONCURRENCY = 4
 export interface UnconfirmedDeps {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get'>
-  readonly replicas: Pick<ReplicaObserver, 'survey' | 'ownReport' | 'lastSeen'>
+  readonly holdings: Pick<Holdings, 'survey' | 'ownReport' | 'lastSeen'>
   readonly ledger: Pick<Ledger, 'get'>
   readonly checker: Pick<ReplicaChecker, 'hasAllBlocks'>
   readonly needs: Pick<PinNeeds, 'needsRoot'>
@@ -35,7 +35,7 @@ export class UnconfirmedPins implements HoldSource {
 
   async prepare(options: AbortOptions): Promise<Disposable> {
     const held = new DisposableStack()
-    this.#survey = held.use(await this.#deps.replicas.survey(options))
+    this.#survey = held.use(await this.#deps.holdings.survey(options))
     held.defer(() => {
       this.#survey = undefined
     })
@@ -45,7 +45,7 @@ export class UnconfirmedPins implements HoldSource {
   async *list({ overrides, ...options }: ListOptions): AsyncGenerator<readonly Hold[]> {
     if (this.#survey === undefined) throw new TypeError('a collection must call prepare before list')
     // This peer may have found a loss after the survey.
-    const survey = this.#survey.with(await this.#deps.replicas.ownReport(options))
+    const survey = this.#survey.with(await this.#deps.holdings.ownReport(options))
     for await (const chunk of survey.exceptions()) {
       const holds: Hold[] = []
       await inParallel(chunk.filter(isUnconfirmed), CONCURRENCY, async (observed) => {
@@ -57,15 +57,15 @@ export class UnconfirmedPins implements HoldSource {
 
   async lookUp(_root: CidText, pin: Pin | undefined, options: AbortOptions): Promise<Hold | undefined> {
     if (pin === undefined) return undefined
-    using survey = await this.#deps.replicas.survey(options)
+    using survey = await this.#deps.holdings.survey(options)
     const [observed] = (await survey.observe([pin])).filter(isUnconfirmed)
     return observed && (await this.#holdsOf(observed, options))[0]
   }
 
   /** Whether the hold has ended for any of a plan's `unconfirmed` pins. Reads no blocks. */
   async isAnyReleased(kept: readonly CidText[], options: AbortOptions): Promise<boolean> {
-    const { replicas, state, ledger } = this.#deps
-    using survey = await replicas.survey(options)
+    const { holdings, state, ledger } = this.#deps
+    using survey = await holdings.survey(options)
     for (const cid of kept) {
       const pin = await state.get(cid)
       const [observed] = pin === undefined ? [] : await survey.observe([pin])
@@ -93,8 +93,8 @@ export class UnconfirmedPins implements HoldSource {
 
   /** Whether no member may hold the pin, and this peer has neither had it, nor stopped its download for lack of a source. */
   #wasNeverComplete(observed: ObservedPin): boolean {
-    const { self, replicas } = this.#deps
-    return [...replicas.lastSeen.corrected(observed).replicas].every(([peer, state]) => {
+    const { self, holdings } = this.#deps
+    return [...holdings.lastSeen.corrected(observed).replicas].every(([peer, state]) => {
       if (peer === self) return !['stalled', 'failed', 'repairing', 'damaged'].includes(state)
       return !mayHold(state)
     })

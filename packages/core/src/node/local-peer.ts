@@ -75,7 +75,7 @@ export const localPeerOf = (deps: LocalPeerDeps, features: Features): LocalPeer 
       // If this peer's pinset has diverged, fail the request. Other peers then treat this peer as unreachable, so it
       // counts neither as a replica nor towards the quorum.
       assertNotDiverged(consensus.divergence())
-      yield* deps.replicas.reporter.report(request, options)
+      yield* deps.holdings.reporter.report(request, options)
     },
     reportMetrics: async (metrics, { from }) => monitoring.hub.report(from, metrics),
     watchMetrics: (request, options) => monitoring.hub.watch(request, options),

@@ -3,7 +3,7 @@ import { type IntervalKey, LIVE_SETTINGS, type LiveSettings, type PartSettings }
 import type { Capacity, ControlledTracker } from '@cluster/replica'
 import type { Loop, Workers } from '@cluster/runtime'
 import type { PinService } from '../claims/index.ts'
-import type { ReplicaObserver } from '../holdings/observer.ts'
+import type { Holdings } from '../holdings/service.ts'
 import type { MonitorService } from '../membership/monitor/index.ts'
 import type { PubSubMonitor } from '../membership/monitor/monitor.ts'
 import { decodePing } from '../membership/peers/identity.ts'
@@ -28,7 +28,7 @@ export interface TasksDeps {
   readonly blockStore: Stoppable
   readonly links: Stoppable
   readonly steadyClock: Stoppable
-  readonly replicas: ReplicaObserver
+  readonly holdings: Holdings
   readonly connectivity: Connectivity
   readonly monitoring: MonitorService
   readonly placement: Placement
@@ -51,7 +51,7 @@ export class Tasks implements Startable {
   hasStarted = false
 
   constructor(deps: TasksDeps) {
-    const { settings, workers, tracker, replicas, monitoring, status, placement, pins } = deps
+    const { settings, workers, tracker, holdings, monitoring, status, placement, pins } = deps
     this.#deps = deps
     this.#push = monitoring.push
     this.#health = status.health
@@ -64,7 +64,7 @@ export class Tasks implements Startable {
       timed('recovering pins', 'pinRecoverIntervalMs', (signal) => drain(tracker.recoverAll({ signal }))),
       timed('expiring pins', 'stateSyncIntervalMs', (signal) => pins.expire(signal)),
     ]
-    this.#parts = [deps.peerNames, replicas.reporter, monitoring.announcer, deps.reclaimer, deps.capacity]
+    this.#parts = [deps.peerNames, holdings.reporter, monitoring.announcer, deps.reclaimer, deps.capacity]
     this.#listen()
   }
 
@@ -96,21 +96,21 @@ export class Tasks implements Startable {
   }
 
   #listen(): void {
-    const { self, monitor, peerSet, adminStates, replicas, connectivity, capacity } = this.#deps
+    const { self, monitor, peerSet, adminStates, holdings, connectivity, capacity } = this.#deps
     monitor.onMetric((metric) => capacity.members.observe(metric))
     monitor.onMetric(({ name, peer, value }) => {
       if (name !== 'ping' || peer === self || !peerSet.isTrusted(peer)) return
       const ping = decodePing(value)
       adminStates.merge(ping.upkeep)
-      const report = replicas.reports.get(peer)
+      const report = holdings.reports.get(peer)
       const hasChanged = report?.kind === 'current' && report.isInSync !== (ping.isInSync === true)
       // The other peer may be waiting for this one to agree that a third has failed.
       const isDisputed = connectivity
         .reportOf(peer)
-        ?.unreachable?.some((other) => replicas.reports.get(other)?.isReachable)
+        ?.unreachable?.some((other) => holdings.reports.get(other)?.isReachable)
       if (report === undefined || hasChanged || isDisputed) this.#health.soon()
     })
-    replicas.onUnreachable(() => this.#push.ping())
+    holdings.onUnreachable(() => this.#push.ping())
     connectivity.onRelaying(() => this.#push.ping())
     adminStates.onChange(() => {
       // Publish all metrics now. The ping carries the changed admin record, and if this peer is no longer drained,
@@ -119,7 +119,7 @@ export class Tasks implements Startable {
       this.#reconciler.wake({ isUrgent: true })
       this.#health.soon()
     })
-    replicas.reporter.onOutOfSync(() => {
+    holdings.reporter.onOutOfSync(() => {
       this.#push.retractInSync()
       this.#health.soon()
     })

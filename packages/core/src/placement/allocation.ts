@@ -95,7 +95,7 @@ export function allocateNow(
   excluded: Excluded = new Map(),
   { holders, preferred = [] }: Holders & Pick<AllocationHints, 'preferred'> = {},
 ): readonly PeerId[] {
-  const { allocator, monitor, peerSet, inFlight, capacity, settings, adminStates, connectivity, replicas } = deps
+  const { allocator, monitor, peerSet, inFlight, capacity, settings, adminStates, connectivity, holdings } = deps
   const members = peerSet.storagePeers()
   const metrics = new Map(allocator.metricNames.map((name) => [name, inFlight.discount(monitor.latest(name))] as const))
   // A full peer publishes no `freespace` metric, without which the allocator would skip it.
@@ -129,7 +129,7 @@ export function allocateNow(
       excluded: rejected,
       metrics,
     },
-    avoidingSharedNodes(preferring(allocator, preferred), replicas.reports, [...current, ...pin.allocations]),
+    avoidingSharedNodes(preferring(allocator, preferred), holdings.reports, [...current, ...pin.allocations]),
   )
 }
 

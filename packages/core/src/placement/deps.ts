@@ -16,7 +16,7 @@ import type { FailureLog, RemotePeers } from '@cluster/peer-kit/rpc'
 import type { ChangeFeed } from '@cluster/pinset'
 import type { Capacity, ControlledTracker, History, PinNeeds } from '@cluster/replica'
 import type { Workers } from '@cluster/runtime'
-import type { ReplicaObserver } from '../holdings/observer.ts'
+import type { Holdings } from '../holdings/service.ts'
 import type { UpDeps } from '../holdings/up.ts'
 import type { AdminStates, Connectivity, PeerService } from '../membership/peers/index.ts'
 import type { InFlight } from './allocator/in-flight.ts'
@@ -33,7 +33,7 @@ export interface AllocationDeps extends UpDeps {
   readonly inFlight: InFlight
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf' | 'onMetric'> & { absent(): readonly PeerId[] }
   readonly capacity: Capacity
-  readonly replicas: Pick<ReplicaObserver, 'reports'>
+  readonly holdings: Pick<Holdings, 'reports'>
   readonly remote: Pick<RemotePeers, 'id'>
   readonly clock: Clock
   readonly logger: Logger
@@ -49,7 +49,7 @@ export interface MoveDeps extends AllocationDeps {
   readonly state: StateReader
   readonly policy: ConsensusPolicy
   readonly consensus: Reads & Writes
-  readonly replicas: ReplicaObserver
+  readonly holdings: Holdings
   readonly needs: PinNeeds
   readonly versions: Versions
   readonly ipfs: Pick<IpfsPort, 'blockGet' | 'pinLsCid' | 'repoStat'>

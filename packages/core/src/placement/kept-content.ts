@@ -57,21 +57,21 @@ export async function keptOnlyBy(
   }
   let reading = 0
   if (reads)
-    reading = (await deps.replicas.keptContentReads.round(withOtherCopies(), { ...options, without: peer, onFailed }))
+    reading = (await deps.holdings.keptContentReads.round(withOtherCopies(), { ...options, without: peer, onFailed }))
       .left
   else for await (const _ of withOtherCopies());
   return { forUndo: forUndo.result, orphans: orphans.result, reading, doubt }
 }
 
 async function orphansOf(
-  { self, replicas, isConnected, clock }: PlacementDeps,
+  { self, holdings, isConnected, clock }: PlacementDeps,
   peer: PeerId,
   timeoutMs: number,
   options: AbortOptions,
 ): Promise<{ cids: readonly CidText[]; doubt?: string }> {
   if (peer !== self && !isConnected(peer)) return { cids: [] }
   try {
-    const cids = await within(clock, timeoutMs, options, (to) => replicas.probe.orphans(peer, to))
+    const cids = await within(clock, timeoutMs, options, (to) => holdings.probe.orphans(peer, to))
     const doubt = `it has ${ORPHANS_MAX} orphans or more, which is too many to check: \`pin import\` its orphans.txt, or remove them`
     return cids.length < ORPHANS_MAX ? { cids } : { cids, doubt }
   } catch (err) {
@@ -87,9 +87,9 @@ async function* keptBy(
   orphans: readonly CidText[],
   options: AbortOptions,
 ): AsyncGenerator<readonly Pin[]> {
-  const { history, replicas } = deps
-  const others = replicas.guard.staying(peer).filter((other) => !replicas.guard.sharesNode(other, peer))
-  const inquiry = replicas.ask(options)
+  const { history, holdings } = deps
+  const others = holdings.guard.staying(peer).filter((other) => !holdings.guard.sharesNode(other, peer))
+  const inquiry = holdings.ask(options)
   const has = ({ maxDepth }: Pin, answer: string | undefined) =>
     answer === 'pin' || (answer === 'root' && maxDepth === 0)
   const located = async (pins: readonly Pin[]): Promise<readonly Pin[]> => {

@@ -33,7 +33,7 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
   assertListed(deps, peer)
   await deps.policy.catchUp(options)
   const unshared = await shareWrites(deps, peer, options)
-  using survey = await deps.replicas.survey({ ...options, isVerified: true })
+  using survey = await deps.holdings.survey({ ...options, isVerified: true })
   const { needsQuorum } = deps.policy
   const indirect = needsQuorum ? await probeOtherVoters(deps, survey, peer, options) : []
   const { lastReplicas, uncovered } = await assessDeparture(deps, survey, peer, { ...options, readsAll: true })
@@ -48,7 +48,7 @@ export async function checkPeer(deps: PlacementDeps, peer: PeerId, options: Abor
   const { left } = await readRemaining(deps, survey, { ...options, without: peer, needsOne, onFailed })
   const last = new PinTally(lastReplicas)
   for (const pin of unreadable) {
-    const cover = await deps.replicas.guard.confirm(pin, { ...options, without: peer, needsOne: true })
+    const cover = await deps.holdings.guard.confirm(pin, { ...options, without: peer, needsOne: true })
     if (!isCovered(cover) && !cover.isReading) last.add(pin, UNREADABLE)
   }
   const noHistory = deps.history.gap && NO_HISTORY

@@ -17,10 +17,10 @@ const WAIT_MS = 30_000
  * without a grace period, even if `disable_repinning` is set. Resolves when no more pins can be reallocated.
  */
 export async function evictLostPeers(deps: MoveDeps, options: AbortOptions): Promise<void> {
-  const { replicas, adminStates } = deps
+  const { holdings, adminStates } = deps
   const until = deps.clock.monotonic() + WAIT_MS
   for await (const _ of polls(deps, options)) {
-    using survey = await replicas.survey(options)
+    using survey = await holdings.survey(options)
     const planner = new Planner(deps, survey, { evictsAll: true })
     const lost = new Set<PeerId>()
     const check = (observed: ObservedPin) => {

@@ -61,9 +61,9 @@ export async function shareWrites(
 }
 
 /** Whether another trusted peer has this peer's published writes, or else none is known. */
-async function isFetched({ self, replicas, policy }: PlacementDeps, options: AbortOptions): Promise<boolean> {
+async function isFetched({ self, holdings, policy }: PlacementDeps, options: AbortOptions): Promise<boolean> {
   // A peer confirms replicas only once it has the caller's version of the pinset.
-  using survey = await replicas.survey(options)
+  using survey = await holdings.survey(options)
   const others = [...survey.reports.values()].filter(({ peer, isReliedOn }) => peer !== self && isReliedOn)
   return others.some(({ confirms }) => confirms) || others.length + (policy.sync.offlinePeers?.().length ?? 0) === 0
 }

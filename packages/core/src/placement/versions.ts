@@ -13,7 +13,7 @@ import {
 import { cannotStore, requestingAccounts } from '@cluster/peer-kit'
 import type { Capacity } from '@cluster/replica'
 import { lru } from '@cluster/runtime/lru'
-import type { ReplicaObserver } from '../holdings/observer.ts'
+import type { Holdings } from '../holdings/service.ts'
 import { isUp, type UpDeps } from '../holdings/up.ts'
 
 /** More than a batch of edits or moves has pins. */
@@ -23,7 +23,7 @@ export interface VersionsDeps extends UpDeps {
   readonly consensus: Pick<ConsensusSession, 'accountLog'>
   readonly state: Pick<StateReader, 'get'>
   readonly capacity: Pick<Capacity, 'isFull'>
-  readonly replicas: Pick<ReplicaObserver, 'reports'>
+  readonly holdings: Pick<Holdings, 'reports'>
 }
 
 export type NamedPin = Pick<RequestRecord, 'account' | 'name'>
@@ -61,9 +61,9 @@ export class Versions {
 
   /** The peers that have these pins or are getting them, and can take another one, in the order of the pins. */
   holdersOf(pins: readonly Pin[]): readonly PeerId[] {
-    const { capacity, replicas } = this.#deps
+    const { capacity, holdings } = this.#deps
     // A peer that has refused a pin stays in its allocations until it is replaced.
-    const hasRefused = (peer: PeerId, cid: CidText) => cannotStore(replicas.reports.get(peer)?.deviationOf(cid))
+    const hasRefused = (peer: PeerId, cid: CidText) => cannotStore(holdings.reports.get(peer)?.deviationOf(cid))
     const peers = pins.flatMap((pin) => this.#peersOf(pin).filter((peer) => !hasRefused(peer, pin.cid)))
     return [...new Set(peers)].filter((peer) => isUp(this.#deps, peer) && !capacity.isFull(peer))
   }

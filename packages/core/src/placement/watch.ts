@@ -6,17 +6,17 @@ const INTERVAL_MS = 1_000
 /** Polling starts at this short interval, because moving a few small pins finishes almost immediately. */
 const FIRST_INTERVAL_MS = 125
 
-type Deps = Pick<PlacementDeps, 'clock' | 'replicas'>
+type Deps = Pick<PlacementDeps, 'clock' | 'holdings'>
 
 /**
  * Times a check, so that its caller can pause for as long. Reading replicas does not count: that is the work being waited
  * for, and it has to outpace new pins.
  */
-export function timeCheck({ clock, replicas }: Deps): Pick<Stopwatch, 'read'> & Disposable {
+export function timeCheck({ clock, holdings }: Deps): Pick<Stopwatch, 'read'> & Disposable {
   const work = new Stopwatch(clock)
-  const { spentMs } = replicas.departureReads
+  const { spentMs } = holdings.departureReads
   return {
-    read: () => work.read() - (replicas.departureReads.spentMs - spentMs),
+    read: () => work.read() - (holdings.departureReads.spentMs - spentMs),
     [Symbol.dispose]: () => work[Symbol.dispose](),
   }
 }

@@ -18,8 +18,8 @@ import type { PartSettings } from '@cluster/peer-kit'
 import { DUTY_CYCLE, DutyCycle } from '@cluster/peer-kit'
 import type { History } from '@cluster/replica'
 import { alertOf, type Loop, Stopwatch, type Workers } from '@cluster/runtime'
-import type { ReplicaObserver, SurveyOptions } from '../holdings/observer.ts'
 import type { Report } from '../holdings/report.ts'
+import type { Holdings, SurveyOptions } from '../holdings/service.ts'
 import { type AdminStates, decodePing, pingLifetimeMs, WHOLE_CLUSTER } from '../membership/peers/index.ts'
 import { type FaultAlertsDeps, faultAlerts } from './fault-alerts.ts'
 import { NewPins } from './new-pins.ts'
@@ -31,7 +31,7 @@ export interface HealthDeps extends FaultAlertsDeps, UnfetchedDeps {
   readonly settings: PartSettings
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: AdminStates
-  readonly replicas: ReplicaObserver
+  readonly holdings: Holdings
   readonly history: Pick<History, 'onEntersOrLeaves'>
   readonly monitor: Pick<Monitor, 'latest'> & FaultAlertsDeps['monitor']
   readonly workers: Workers
@@ -71,13 +71,13 @@ export class HealthMonitor {
    * under-replicated or on the wrong peers.
    */
   constructor(deps: HealthDeps, onExceptions: () => void) {
-    const { clock, workers, settings, replicas, history } = deps
+    const { clock, workers, settings, holdings, history } = deps
     this.#deps = deps
     this.#newPins = new NewPins(clock)
     this.#onExceptions = onExceptions
     const run = (signal: AbortSignal) => this.#run(signal)
     this.#loop = workers.add({ name: 'counting replicas', intervalMs: settings.monitorPingIntervalMs, run })
-    replicas.onChange(() => this.soon())
+    holdings.onChange(() => this.soon())
     history.onEntersOrLeaves((cid, pin) => {
       // Before its start, a peer replays old writes.
       if (workers.isRunning) this.#newPins.changed(cid, pin)
@@ -118,7 +118,7 @@ export class HealthMonitor {
 
   /** The pins that are in a condition, including those in progress, in key order. */
   async *list(condition: Condition, { after, skip = 0, ...options }: PinListOptions): AsyncIterable<readonly Pin[]> {
-    using survey = await this.#deps.replicas.survey(options.signal ? { signal: options.signal } : {})
+    using survey = await this.#deps.holdings.survey(options.signal ? { signal: options.signal } : {})
     const start = after === undefined ? undefined : cidToBytes(after)
     let skipped = 0
     let total = 0
@@ -160,9 +160,9 @@ export class HealthMonitor {
   }
 
   async #count(options: SurveyOptions): Promise<Pick<Tally, 'counts' | 'listed'> & { isSettled: boolean }> {
-    const { replicas, adminStates, clock, settings, policy } = this.#deps
+    const { holdings, adminStates, clock, settings, policy } = this.#deps
     const askedAt = clock.monotonic()
-    using survey = await replicas.survey(options)
+    using survey = await holdings.survey(options)
     using work = new Stopwatch(clock)
     const tally = await tallyOf({ ...this.#deps, newPins: this.#newPins }, survey, this.#latest)
     this.#newPins.keepOnly(tally.waiting, askedAt)
@@ -189,13 +189,13 @@ export class HealthMonitor {
   }
 
   #logDistrust(): void {
-    const { replicas, logger } = this.#deps
-    if (replicas.isDistrusted && !this.#wasDistrusted)
+    const { holdings, logger } = this.#deps
+    if (holdings.isDistrusted && !this.#wasDistrusted)
       logger.warn(
         'the other peers do not trust this one, so its writes reach nobody. Fix: write through a trusted peer, ' +
           'or add this one to consensus.crdt.trusted_peers on the others',
       )
-    this.#wasDistrusted = replicas.isDistrusted
+    this.#wasDistrusted = holdings.isDistrusted
   }
 
   #publish(tally: Tally, reports: ReadonlyMap<PeerId, Report>): void {

@@ -15,8 +15,8 @@ import { type ConsensusPolicy, DAG_READ_TIMEOUT_MS, partsOf } from '@cluster/pee
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { within } from '@cluster/runtime'
 import { adjustForUnknownMembers, countOf, observedReplication, type ReplicaState } from '../holdings/observed.ts'
-import type { ReplicaObserver } from '../holdings/observer.ts'
 import { stateOfStatus } from '../holdings/report.ts'
+import type { Holdings } from '../holdings/service.ts'
 import { needsReplicas } from '../holdings/suspects.ts'
 import type { AdminStates, PeerNames } from '../membership/peers/index.ts'
 import type { HealthMonitor } from './health.ts'
@@ -26,7 +26,7 @@ export interface PinCountDeps {
   readonly state: StateReader
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
-  readonly replicas: ReplicaObserver
+  readonly holdings: Holdings
   readonly adminStates: AdminStates
   readonly ipfs: Pick<IpfsPort, 'blockGet'>
   readonly clock: Clock
@@ -46,7 +46,7 @@ export async function withReplicas(
   if (pin === undefined || !deps.policy.showsOtherPeers) return info
   const counts: Counts =
     pin.type === PinType.meta ? await weakestShard(deps, pin, options) : { replicas: countByStatus(deps, pin, info) }
-  if (needsReplicas(pin)) counts.replication = deps.replicas.verdicts.byStatus(pin, info)
+  if (needsReplicas(pin)) counts.replication = deps.holdings.verdicts.byStatus(pin, info)
   if (counts.replicas && isUnderReplicated(counts.replicas) !== health.wasUnderReplicated(info)) health.soon()
   return { ...info, ...counts }
 }
@@ -71,20 +71,20 @@ export async function* withReplicasIfUnder(
  * status filter has excluded. For those, this uses what the members last reported.
  */
 function countByStatus(deps: PinCountDeps, pin: Pin, { peerMap }: GlobalPinInfo): ReplicaCount {
-  const { peerSet, replicas, adminStates } = deps
+  const { peerSet, holdings, adminStates } = deps
   const stateOf = (peer: string): ReplicaState => {
-    if (replicas.reports.get(peer)?.sharesWith !== undefined) return 'unknown'
+    if (holdings.reports.get(peer)?.sharesWith !== undefined) return 'unknown'
     const status = isAllocatedTo(pin, peer) ? peerMap.get(peer) : undefined
-    const reported = replicas.reports.get(peer)?.stateOf(pin) ?? 'unknown'
+    const reported = holdings.reports.get(peer)?.stateOf(pin) ?? 'unknown'
     const state = status === undefined ? reported : stateOfStatus(status)
     // If the reported replica state is `unknown`, trust the peer's pin status only if that status is `pinned`. A peer
     // whose IPFS node is down still shows the status of its last pin attempt.
     return reported === 'unknown' && state !== 'pinned' ? reported : state
   }
   const states = new Map(peerSet.storagePeers().map((peer) => [peer, stateOf(peer)]))
-  adjustForUnknownMembers(deps.policy, pin, states, replicas.reports)
+  adjustForUnknownMembers(deps.policy, pin, states, holdings.reports)
   const offline = deps.policy.sync.offlinePeers?.() ?? []
-  const excused = adminStates.peers('maintenance').filter((peer) => replicas.isExcused(peer, pin))
+  const excused = adminStates.peers('maintenance').filter((peer) => holdings.isExcused(peer, pin))
   return countOf({ pin, replicas: states, offline, excused })
 }
 
@@ -94,8 +94,8 @@ function countByStatus(deps: PinCountDeps, pin: Pin, { peerMap }: GlobalPinInfo)
  * peer fails to read the DAG from IPFS.
  */
 async function weakestShard(deps: PinCountDeps, meta: Pin, options: AbortOptions): Promise<Counts> {
-  const { state, replicas, peerNames, clock } = deps
-  using survey = await replicas.survey(options)
+  const { state, holdings, peerNames, clock } = deps
+  using survey = await holdings.survey(options)
   const weakest = async (cids: readonly string[]): Promise<Counts> => {
     const pins = (await Promise.all(cids.map((cid) => state.get(cid)))).filter((pin) => pin !== undefined)
     if (pins.length < cids.length) {

@@ -1,21 +1,21 @@
 import { type GlobalPinInfo, isEverywhere, type StateReader, TrackerStatus } from '@cluster/interface'
-import type { ReplicaObserver } from '../holdings/observer.ts'
+import type { Holdings } from '../holdings/service.ts'
 import { needsReplicas } from '../holdings/suspects.ts'
 import type { HealthMonitor } from './health.ts'
 
 /** Implements the option `withReplication` of `ClusterApi.statusAll`. Healthy pins are not read from the pinset. */
 export async function* withReplication(
-  { state, replicas }: { readonly state: StateReader; readonly replicas: Pick<ReplicaObserver, 'verdicts'> },
+  { state, holdings }: { readonly state: StateReader; readonly holdings: Pick<Holdings, 'verdicts'> },
   health: HealthMonitor,
   lists: AsyncIterable<readonly GlobalPinInfo[]>,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
   const judged = async (info: GlobalPinInfo): Promise<GlobalPinInfo | []> => {
     const pin = await state.get(info.cid)
     if (pin === undefined) return info
-    return needsReplicas(pin) ? { ...info, replication: replicas.verdicts.byStatus(pin, info) } : []
+    return needsReplicas(pin) ? { ...info, replication: holdings.verdicts.byStatus(pin, info) } : []
   }
   for await (const infos of lists) {
-    const known = replicas.verdicts.knownPeers()
+    const known = holdings.verdicts.knownPeers()
     const isHealthy = (info: GlobalPinInfo) =>
       !health.wasUnderReplicated(info) &&
       (isEverywhere(info) ? known : info.allocations).every(

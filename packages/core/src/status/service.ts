@@ -77,7 +77,7 @@ export class StatusService {
   }
 
   get isDistrusted(): boolean {
-    return this.#deps.replicas.isDistrusted
+    return this.#deps.holdings.isDistrusted
   }
 
   replicaHealth(options?: AbortOptions): Promise<ReplicaHealth> {
@@ -111,23 +111,23 @@ export class StatusService {
 
   /** Whether enough peers hold the pin. If it is allocated to any trusted peers, those must hold it too. */
   async isReplicated(pin: Pin, options: AbortOptions): Promise<boolean> {
-    return this.#deps.replicas.verdicts.isReplicatedOnTrusted(pin, await statusOfCid(this.#deps, pin.cid, options))
+    return this.#deps.holdings.verdicts.isReplicatedOnTrusted(pin, await statusOfCid(this.#deps, pin.cid, options))
   }
 
   /** Judges many pins with one call per peer, for webhooks. Sharded content has no replicas of its own: use `status`. */
   async replicationOfPins(pins: readonly Pin[], options: AbortOptions): Promise<readonly PinReplication[]> {
-    const { replicas } = this.#deps
-    const reachable = replicas.verdicts.reachable('connected')
-    const all = await replicas.ask(options).reported(
+    const { holdings } = this.#deps
+    const reachable = holdings.verdicts.reachable('connected')
+    const all = await holdings.ask(options).reported(
       pins.map((pin) => ({
         question: { cid: pin.cid, mode: pin.mode, since: pin.timestamp },
-        peers: replicas.verdicts.expectedPeers(pin).filter((peer) => reachable.has(peer)),
+        peers: holdings.verdicts.expectedPeers(pin).filter((peer) => reachable.has(peer)),
       })),
     )
     return pins.map((pin, i) => {
       const answers = all[i] ?? new Map<PeerId, never>()
       const failed = [...answers].flatMap(([peer, { status }]) => (status === 'failed' ? peer : []))
-      return { ...replicas.verdicts.byProgress(pin, answers), failed: failed.sort() }
+      return { ...holdings.verdicts.byProgress(pin, answers), failed: failed.sort() }
     })
   }
 

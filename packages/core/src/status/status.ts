@@ -26,7 +26,7 @@ import { streamWhileResponsive } from '@cluster/peer-kit/rpc'
 import { CidSet } from '@cluster/pinset'
 import type { ControlledTracker } from '@cluster/replica'
 import { callAll } from '@cluster/runtime'
-import type { ReplicaObserver } from '../holdings/observer.ts'
+import type { Holdings } from '../holdings/service.ts'
 import { decodePing, type PeerNames } from '../membership/peers/index.ts'
 import type { SlowPeers } from './slow-peers.ts'
 import { mergeStatuses, type StatusStream } from './status-merge.ts'
@@ -38,7 +38,7 @@ export interface StatusQueryDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly tracker: Pick<ControlledTracker, 'status' | 'statusAll' | 'recover' | 'recoverAll'>
   readonly remote: Pick<RemotePeers, 'statusAll' | 'recover' | 'recoverAllLocal' | 'version'>
-  readonly replicas: Pick<ReplicaObserver, 'probe'>
+  readonly holdings: Pick<Holdings, 'probe'>
   readonly ipfs: Pick<IpfsPort, 'blockGet'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
@@ -79,7 +79,7 @@ export async function statusOfCid(
 ): Promise<GlobalPinInfo> {
   if (options.local) return globalOf([await deps.tracker.status(cid, options)])
   const call: Query['call'] = (peer, to) =>
-    deps.slowPeers.call(peer, to, (limited) => deps.replicas.probe.status(peer, cid, limited))
+    deps.slowPeers.call(peer, to, (limited) => deps.holdings.probe.status(peer, cid, limited))
   return gather(deps, cid, { ...options, select: allocatedTo, call })
 }
 
@@ -88,7 +88,7 @@ export async function statusOfCid(
  */
 export function statusOnAll(deps: StatusQueryDeps, cid: CidText, options: AbortOptions = {}): Promise<GlobalPinInfo> {
   const select: SelectPeers = (pin, members) => [...new Set([...members, ...allocatedTo(pin, members)])]
-  return gather(deps, cid, { ...options, select, call: (peer, to) => deps.replicas.probe.status(peer, cid, to) })
+  return gather(deps, cid, { ...options, select, call: (peer, to) => deps.holdings.probe.status(peer, cid, to) })
 }
 
 /** Makes peers retry a failed or missing pin, and returns the resulting statuses. */

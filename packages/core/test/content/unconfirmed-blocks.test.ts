@@ -90,7 +90,7 @@ describe('garbage collection', () => {
 
   it('lets pins go on while it waits for a silent peer, and keeps a download that begins meanwhile', async () => {
     const { ipfs, cluster } = world.first
-    vi.spyOn(world.peer(1).deps.replicas.reporter, 'report').mockImplementation(async function* () {
+    vi.spyOn(world.peer(1).deps.holdings.reporter, 'report').mockImplementation(async function* () {
       yield* await new Promise<never[]>(() => {})
     })
     const collecting = cluster.repoGc({ local: true })

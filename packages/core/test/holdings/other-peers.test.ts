@@ -35,7 +35,7 @@ describe('a Go peer, which has no replica reports and no reconciler,', () => {
   it('is recognized', async () => {
     await start()
     await world.run(world.first.cluster.replicaHealth())
-    expect(world.first.deps.replicas.reports.get(PEERS[2])?.kind).toBe('go')
+    expect(world.first.deps.holdings.reports.get(PEERS[2])?.kind).toBe('go')
   })
 
   it('keeps its allocations during a rebalance, until the new peers hold the pins', async () => {
@@ -86,5 +86,5 @@ it('a peer whose replica report fails is not taken for a Go peer', async () => {
     throw new ClusterError('RPC_FAILED', { why: 'unexpected' })
   }
   await world.run(world.first.cluster.replicaHealth())
-  expect(world.first.deps.replicas.reports.get(PEERS[2])?.error).toBe('unexpected')
+  expect(world.first.deps.holdings.reports.get(PEERS[2])?.error).toBe('unexpected')
 })

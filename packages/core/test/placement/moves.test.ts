@@ -110,7 +110,7 @@ describe('a drain', () => {
     for (const { state } of world.peers.values()) state.pin(pin)
     await world.clock.advance(2_000)
     const { deps } = world.first
-    using survey = await world.run(deps.replicas.survey())
+    using survey = await world.run(deps.holdings.survey())
     const departure = await assessDeparture({ ...deps, versions: deps.placement.versions }, survey, third, {})
     expect(departure).toMatchObject({
       uncovered: { count: 0 },

@@ -10,10 +10,10 @@ const NAMED_PEERS_MAX = 3
 
 /** Finds out whether the peers still have the content that one undo restores. */
 export function contentCheckOf(
-  { self, replicas, peerNames }: Pick<BulkDeps, 'self' | 'replicas' | 'peerNames'>,
+  { self, holdings, peerNames }: Pick<BulkDeps, 'self' | 'holdings' | 'peerNames'>,
   options: { readonly namesPeers: boolean; readonly isDryRun?: boolean } & AbortOptions,
 ): ContentCheck {
-  const inquiry = replicas.ask(options)
+  const inquiry = holdings.ask(options)
   const findingOf = (answers: Answers): Finding => {
     if (isFound(answers)) return {}
     const { unsupported, silent, root } = Object.groupBy(answers, ([, answer]) => answer)
@@ -33,7 +33,7 @@ export function contentCheckOf(
     }
   }
   return async (contents) => {
-    const others = replicas.verdicts.knownPeers().filter((peer) => peer !== self)
+    const others = holdings.verdicts.knownPeers().filter((peer) => peer !== self)
     return (await inquiry.read(contents, others, options.isDryRun ?? false)).map(findingOf)
   }
 }

@@ -26,7 +26,7 @@ const causesOf = ({ failures }: Receipt): Causes =>
 
 /** Call this before the commit, with the peers that have the content or can fetch it. Throws if they are too few. */
 export function assertMinimum(job: Job, minimum: number, peers: readonly PeerId[], receipt: Receipt): void {
-  if (!job.deps.replicas.verdicts.byCopies(minimum, peers).isStored)
+  if (!job.deps.holdings.verdicts.byCopies(minimum, peers).isStored)
     throw missedMinimum(job, minimum, peers, causesOf(receipt), 'the upload was not pinned')
 }
 
@@ -56,10 +56,10 @@ async function awaitMinimum(job: Job, { pin, receipt }: Committed): Promise<stri
   // A receiver keeps no copy of a pin that is allocated to other peers.
   const holders = receipt.receivers.filter((peer) => isAllocatedTo(pin, peer))
   const isEnough = (more: readonly PeerId[] = []) =>
-    deps.replicas.verdicts.byCopies(minimum, [...holders, ...more]).isStored
+    deps.holdings.verdicts.byCopies(minimum, [...holders, ...more]).isStored
   if (isEnough()) return undefined
 
-  const others = deps.replicas.verdicts.expectedPeers(minimum > 0 ? pin : { allocations: [] })
+  const others = deps.holdings.verdicts.expectedPeers(minimum > 0 ? pin : { allocations: [] })
   const causes = causesOf(receipt)
   for (const peer of others.filter((other) => !holders.includes(other) && !causes.has(other))) {
     const cause = knownCause(deps, pin, peer)
@@ -69,7 +69,7 @@ async function awaitMinimum(job: Job, { pin, receipt }: Committed): Promise<stri
   const full = [...causes.keys()].filter((peer) => causes.get(peer) === FULL && isAllocatedTo(pin, peer))
   const peers = [...full, ...others.filter((peer) => !holders.includes(peer) && !causes.has(peer))]
   const wait = { cid: pin.cid, since: pin.timestamp, peers, full, isEnough }
-  const { pinned, lacking } = await deps.replicas.whenPinned(wait, job.signal)
+  const { pinned, lacking } = await deps.holdings.whenPinned(wait, job.signal)
   holders.push(...pinned)
   if (isEnough()) return undefined
   for (const [peer, status] of lacking) if (!causes.has(peer)) causes.set(peer, status)
@@ -93,12 +93,12 @@ function knownCause(deps: AddDeps, pin: Pin, peer: PeerId): string | undefined {
  * them at any time, so if no other peer has them, only its IPFS pin proves that they are stored.
  */
 async function awaitProtected(job: Job, { pin, receipt: { receivers } }: Committed): Promise<void> {
-  const { self, remote, replicas } = job.deps
+  const { self, remote, holdings } = job.deps
   const isProtected = () => receivers.some((peer) => peer === self || !remote.isGo(peer))
   if (isProtected()) return
   const peers = receivers.filter((peer) => isAllocatedTo(pin, peer))
   const isEnough = (pinned: readonly PeerId[]) => pinned.length > 0
-  const { pinned, lacking } = await replicas.whenPinned({ cid: pin.cid, peers, isEnough }, job.signal)
+  const { pinned, lacking } = await holdings.whenPinned({ cid: pin.cid, peers, isEnough }, job.signal)
   // A peer that has just started counts as Go until it is identified.
   if (pinned.length > 0 || peers.length === 0 || isProtected()) return
   const failures = [...lacking].map(([peer, status]) => `${peer} has not pinned ${pin.cid} (${status})`)
@@ -108,7 +108,7 @@ async function awaitProtected(job: Job, { pin, receipt: { receivers } }: Committ
 }
 
 function missedMinimum(job: Job, minimum: number, holders: readonly PeerId[], causes: Causes, outcome: string) {
-  const { confirmed } = job.deps.replicas.verdicts.byCopies(minimum, holders)
+  const { confirmed } = job.deps.holdings.verdicts.byCopies(minimum, holders)
   const then = 'Then repeat the upload, or repeat it with a lower minimum replication factor'
   const why = `${outcome}: it has only ${confirmed} of ${minimum} required copies${explain(job, holders, causes, then)}`
   return new ClusterError([...causes.values()].includes(FULL) ? 'PEER_FULL' : 'IPFS_FAILED', { why })
@@ -119,7 +119,7 @@ function explain({ deps, owner }: Job, holders: readonly PeerId[], causes: Cause
   if (owner?.name) return `. Fix: ${ACCOUNT_FIX}`
   const nameOf = (peer: PeerId) => deps.peerNames.nameOf(peer) || peer
   const lacking = [...causes].filter(([peer]) => !holders.includes(peer))
-  const isShared = deps.replicas.verdicts.byCopies(1, holders).confirmed < holders.length
+  const isShared = deps.holdings.verdicts.byCopies(1, holders).confirmed < holders.length
   const reasons = [
     ...lacking.map(([peer, cause]) => `${nameOf(peer)} has none (${cause})`),
     ...(isShared ? ['peers that share an IPFS node have one copy between them'] : []),

@@ -3,7 +3,7 @@ import type { ConsensusPolicy } from '@cluster/peer-kit'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import type { BlockReader, BlockSender, Capacity } from '@cluster/replica'
 import type { PinService } from '../../claims/index.ts'
-import type { ReplicaObserver } from '../../holdings/observer.ts'
+import type { Holdings } from '../../holdings/service.ts'
 import type { AdminStates, PeerNames } from '../../membership/peers/index.ts'
 import type { Placement } from '../../placement/index.ts'
 
@@ -22,7 +22,7 @@ export interface AddDeps {
   readonly capacity: Pick<Capacity, 'sizes' | 'isFull' | 'assertStateRoom'>
   readonly sender: BlockSender
   readonly reader: Pick<BlockReader, 'open'>
-  readonly replicas: Pick<ReplicaObserver, 'verdicts' | 'whenPinned'>
+  readonly holdings: Pick<Holdings, 'verdicts' | 'whenPinned'>
   readonly remote: Pick<RemotePeers, 'isGo'>
   readonly clock: Clock
   readonly logger: Logger

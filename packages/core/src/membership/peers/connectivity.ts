@@ -14,7 +14,7 @@ export interface ConnectivityDeps {
     isValid(name: string, peer: PeerId): boolean
     latestOf(name: string, peer: PeerId): Metric | undefined
   }
-  readonly replicas: {
+  readonly holdings: {
     readonly unreachable: readonly PeerId[] | undefined
     unreachableSince(peer: PeerId): number | undefined
   }
@@ -45,12 +45,12 @@ export class Connectivity {
 
   /** This peer's own view, for its pings. */
   report(): LinksReport {
-    const { consensus, settings, replicas, clock } = this.#deps
+    const { consensus, settings, holdings, clock } = this.#deps
     const { leaderContactMs = 0 } = consensus.status()
     const isCutOff = leaderContactMs >= settings.monitorPingIntervalMs
     this.#cutOffAt = isCutOff ? (this.#cutOffAt ?? Math.round(clock.now() - leaderContactMs)) : undefined
     return {
-      unreachable: replicas.unreachable?.slice(0, UNREACHABLE_MAX),
+      unreachable: holdings.unreachable?.slice(0, UNREACHABLE_MAX),
       cutOffAt: this.#cutOffAt,
       ...this.#relaying(),
     }
@@ -110,16 +110,16 @@ export class Connectivity {
 
   /** Whether a peer that this one cannot reach has sent a ping since, which proves that only the link is broken. */
   isUpBehindBrokenLink(peer: PeerId): boolean {
-    const { monitor, replicas } = this.#deps
-    const since = replicas.unreachableSince(peer) ?? Number.POSITIVE_INFINITY
+    const { monitor, holdings } = this.#deps
+    const since = holdings.unreachableSince(peer) ?? Number.POSITIVE_INFINITY
     return monitor.isValid('ping', peer) && (lastPingAt(monitor, peer) ?? 0) > since + RELAY_MS
   }
 
   /** Whether this peer alone has failed to reach a peer whose ping is still valid. Its next ping will tell. */
   mayBeBehindBrokenLink(peer: PeerId): boolean {
-    const { monitor, replicas } = this.#deps
+    const { monitor, holdings } = this.#deps
     return (
-      replicas.unreachableSince(peer) !== undefined && monitor.isValid('ping', peer) && this.isReachedByOthers(peer)
+      holdings.unreachableSince(peer) !== undefined && monitor.isValid('ping', peer) && this.isReachedByOthers(peer)
     )
   }
 

@@ -56,7 +56,7 @@ export interface PeersDeps {
   readonly policy: ConsensusPolicy
   readonly identity: OwnIdentity
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'isTrusted' | 'add'>
-  readonly replicas: { readonly lastSeen: { begin(members: readonly PeerId[]): void } }
+  readonly holdings: { readonly lastSeen: { begin(members: readonly PeerId[]): void } }
   readonly consensus: Pick<ConsensusSession, 'divergence' | 'readiness'>
   readonly adminStates: AdminStates
   readonly backupGuard: Pick<BackupGuard, 'assertMayJoin'>

@@ -74,7 +74,7 @@ const unreachablePeer = ({ peerNames }: PeersDeps, peer: PeerId, err: unknown, h
 export async function addPeer(deps: PeersDeps, peer: PeerId, options: AbortOptions = {}): Promise<PeerInfo> {
   const { peerSet, remote, self, clock } = deps
   await deps.backupGuard.assertMayJoin(peer, options)
-  if (deps.consensus.readiness.isCaughtUp) deps.replicas.lastSeen.begin(peerSet.storagePeers())
+  if (deps.consensus.readiness.isCaughtUp) deps.holdings.lastSeen.begin(peerSet.storagePeers())
   await peerSet.add(peer, options)
   if (peer === self) return ownInfo(deps, options)
   try {

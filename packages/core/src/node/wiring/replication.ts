@@ -1,6 +1,6 @@
 import { LastConfirmed } from '../../holdings/last-confirmed.ts'
-import { ReplicaObserver } from '../../holdings/observer.ts'
 import { OwnHoldings } from '../../holdings/own-holdings.ts'
+import { Holdings } from '../../holdings/service.ts'
 import { hasContentToHandOver } from '../../holds/index.ts'
 import { Connectivity } from '../../membership/peers/index.ts'
 import { BalancedAllocator } from '../../placement/allocator/balanced.ts'
@@ -22,7 +22,7 @@ export interface ReplicationInputs {
 export interface ReplicationParts extends Pick<AllocationDeps, 'inFlight' | 'metricsTimedOutAt' | 'awaitedOutages'> {
   readonly allocator: BalancedAllocator
   readonly ownHoldings: OwnHoldings
-  readonly replicas: ReplicaObserver
+  readonly holdings: Holdings
   readonly connectivity: Connectivity
 }
 
@@ -44,7 +44,7 @@ export function wireReplication(inputs: ReplicationInputs): ReplicationParts {
     hasContentToHandOver: (pin, options) => hasContentToHandOver({ ipfs: watchedIpfs, checker, needs }, pin, options),
     logger,
   })
-  const replicas = new ReplicaObserver({
+  const holdings = new Holdings({
     self,
     state: gatedPinset,
     log: pinset,
@@ -67,13 +67,13 @@ export function wireReplication(inputs: ReplicationInputs): ReplicationParts {
     clock,
     logger,
   })
-  const connectivity = new Connectivity({ self, settings, peerSet, consensus, monitor, replicas, host, clock })
-  history.onEntersOrLeaves((cid, pin) => replicas.lastSeen.changed(cid, pin))
-  history.onPin((pin, before) => replicas.lastConfirmed.written(pin, before))
+  const connectivity = new Connectivity({ self, settings, peerSet, consensus, monitor, holdings, host, clock })
+  history.onEntersOrLeaves((cid, pin) => holdings.lastSeen.changed(cid, pin))
+  history.onPin((pin, before) => holdings.lastConfirmed.written(pin, before))
   return {
     allocator,
     ownHoldings,
-    replicas,
+    holdings,
     connectivity,
     inFlight: new InFlight(clock),
     metricsTimedOutAt: new Map(),

@@ -54,7 +54,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     common.steadyClock,
     storage.verified,
     storage.checker,
-    replication.replicas.lastConfirmed,
+    replication.holdings.lastConfirmed,
   ]
   for (const part of stored) await part.load()
   const services = wireServices({ ports, common, capacity, membership, storage, replication })
@@ -74,7 +74,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
       services.publishing,
       storage.checker,
       storage.verified,
-      replication.replicas.lastConfirmed,
+      replication.holdings.lastConfirmed,
       services.reclaimer,
       capacity.capacity,
       membership.monitor,

@@ -50,7 +50,7 @@ export class MoveControl {
 
   async #measure(options: AbortOptions): Promise<Moves> {
     const deps = this.#deps
-    using survey = await deps.replicas.survey(options)
+    using survey = await deps.holdings.survey(options)
     const planner = new Planner(deps, survey)
     const backlog = new PendingCopies(deps)
     for await (const chunk of survey.exceptions()) await backlog.addPlanned(chunk, planner, options)

@@ -28,7 +28,7 @@ export async function* readOtherReplicas(
   options: AbortOptions & { readonly offlinePeer?: PeerId },
 ): AsyncIterable<readonly PeerRemoval[]> {
   for await (const { progressOf } of watchJob(deps, { ...options, name: `the removal of ${peer}` })) {
-    using survey = await deps.replicas.survey(options)
+    using survey = await deps.holdings.survey(options)
     const { left, failed } = await readAnyRemaining(deps, survey, peer, options)
     const reading = left + failed
     if ((await recheck(failed > 0 || left === 0)) || reading === 0) return
@@ -52,7 +52,7 @@ export async function* retire(
     if (peerSet.storagePeers().includes(peer) || deps.isConnected(peer)) throw new ClusterError('NO_MEMBERSHIP', {})
   }
   const assess = async () => {
-    using survey = await deps.replicas.survey({ ...options, offlinePeer: peer })
+    using survey = await deps.holdings.survey({ ...options, offlinePeer: peer })
     const departure = await assessDeparture(deps, survey, peer, options)
     if (!isForced) await assertNoLastReplica(deps, peer, departure, options)
     return departure

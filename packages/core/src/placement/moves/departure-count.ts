@@ -32,7 +32,7 @@ export class DepartureCounter {
     const left = Math.max(uncovered.count, movable, unread)
     // A pin that has enough replicas without the peer stays allocated to it only until they have been read.
     const reading = Math.max(unread, movable - unplaced - arriving - uncovered.count)
-    const suspect = outageOf(this.#deps.replicas.reports, this.#peer) ?? (left === 0 ? FINAL_CHECK : undefined)
+    const suspect = outageOf(this.#deps.holdings.reports, this.#peer) ?? (left === 0 ? FINAL_CHECK : undefined)
     return {
       moved: this.total - unplaced,
       pending: left,

@@ -19,7 +19,7 @@ export async function* drainPeer(
   peer: PeerId,
   { isForced = false, isDryRun = false, ...options }: DrainOptions = {},
 ): AsyncIterable<readonly PeerDrain[]> {
-  const { adminStates, replicas } = deps
+  const { adminStates, holdings } = deps
   assertMember(deps, peer)
   const assess = async (survey: Survey, { readsAll = false } = {}) => {
     // Only members are asked which replicas they have, so the drain of a former member would wrongly look complete.
@@ -27,7 +27,7 @@ export async function* drainPeer(
     return await assessDeparture(deps, survey, peer, { ...options, readsAll, skipsShort: isForced })
   }
   const assessAll = async () => {
-    using survey = await replicas.survey(options)
+    using survey = await holdings.survey(options)
     return await assess(survey, { readsAll: true })
   }
   const isDone = async (survey: Survey, departure: Departure) =>
@@ -45,11 +45,11 @@ export async function* drainPeer(
   const job = { ...options, name: `the drain of ${peer}`, isCancelled: () => isUndone(deps, 'drain', peer) }
   for await (const { progressOf } of watchJob(deps, job)) {
     await publishMoves(deps, options)
-    using survey = await replicas.survey(options)
+    using survey = await holdings.survey(options)
     let departure = await assess(survey)
     // Without a leader no pin can be reallocated. `catchUp` then throws, so that the drain does not hang.
     if (departure.movable > 0) await deps.policy.catchUp(options)
-    yield [{ ...counter.updateOf(departure, progressOf, replicas.departureReads.left(peer)), everywhere }]
+    yield [{ ...counter.updateOf(departure, progressOf, holdings.departureReads.left(peer)), everywhere }]
     if (!(await isDone(survey, departure))) continue
     const why = await shareWrites(deps, peer, options)
     if (why !== undefined) throw new ClusterError('BAD_REQUEST', { why })

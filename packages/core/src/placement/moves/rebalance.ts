@@ -68,7 +68,7 @@ export async function* rebalance(
 }
 
 async function plan(deps: PlacementDeps, options: AbortOptions & { checksRoom?: boolean }) {
-  using survey = await deps.replicas.survey(options)
+  using survey = await deps.holdings.survey(options)
   const { transfers: _, ...summary } = await planRebalance(deps, survey, options)
   return summary
 }
@@ -87,7 +87,7 @@ interface Scope {
  */
 async function countMoves(deps: PlacementDeps, scope: Scope, options: AbortOptions): Promise<Count> {
   const { planned, moves, isRunning, unfit } = scope
-  using survey = await deps.replicas.survey(options)
+  using survey = await deps.holdings.survey(options)
   const { reports, domains } = survey
   const changing = planned.peers.filter(({ bytes, plannedBytes }) => bytes !== plannedBytes)
   const isSource = (peer: PeerId) => changing.some((share) => share.peer === peer && share.plannedBytes < share.bytes)

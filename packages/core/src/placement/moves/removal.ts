@@ -137,7 +137,7 @@ async function* gracefully(deps: PlacementDeps, peer: PeerId, counter: Departure
   for await (const { progressOf } of watchJob(deps, job)) {
     if (isMember(deps, peer)) {
       const seen = await assess(deps, peer, options)
-      const update = counter.updateOf(seen, progressOf, deps.replicas.departureReads.left(peer))
+      const update = counter.updateOf(seen, progressOf, deps.holdings.departureReads.left(peer))
       // The ctl of release 1.3.0 does not know `stall`.
       yield { ...update, isRemoved: false, ...(update.stall && { waitingFor: update.stall.cause }) }
     }
@@ -196,7 +196,7 @@ async function* until<T>(done: Promise<void>, steps: AsyncIterable<T>): AsyncIte
 }
 
 async function assess(deps: PlacementDeps, peer: PeerId, options: DepartureOptions): Promise<Assessment> {
-  using survey = await deps.replicas.survey(options)
+  using survey = await deps.holdings.survey(options)
   const { reports } = survey
   const departure = await assessDeparture(deps, survey, peer, options)
   const indirect = options.readsAll ? await probeOtherVoters(deps, survey, peer, options) : []

@@ -3,12 +3,12 @@ import { RECONCILER_ROLES } from '@cluster/peer-kit/rpc'
 import type { Report } from '../../holdings/report.ts'
 import type { MoveDeps } from '../deps.ts'
 
-type Deps = Pick<MoveDeps, 'self' | 'consensus' | 'policy' | 'connectivity' | 'replicas'>
+type Deps = Pick<MoveDeps, 'self' | 'consensus' | 'policy' | 'connectivity' | 'holdings'>
 
 /** The members that could coordinate and whose settings allow the most reallocation, sorted by ID. */
-function candidatesOf({ connectivity, replicas }: Deps): readonly PeerId[] {
+function candidatesOf({ connectivity, holdings }: Deps): readonly PeerId[] {
   const isAble = ({ peer, isReachable }: Report) => isReachable && !connectivity.isCutOff(peer)
-  const able = [...replicas.reports.values()].filter(isAble)
+  const able = [...holdings.reports.values()].filter(isAble)
   const best = RECONCILER_ROLES.find((role) => role !== 'none' && able.some((report) => report.role === role))
   return able.flatMap(({ peer, role }) => (role === best ? [peer] : [])).sort()
 }

@@ -22,21 +22,21 @@ const SETTLE_CONCURRENCY = 16
  */
 export async function verifiedSurvey(deps: MoveDeps, options: AbortOptions): Promise<Survey> {
   await deps.policy.catchUp(options)
-  return deps.replicas.survey({ ...options, isVerified: true })
+  return deps.holdings.survey({ ...options, isVerified: true })
 }
 
 /**
  * Continues to read the replicas that would remain of a departing peer's pins. Pins with too few listed replicas are
  * skipped: `assessDeparture` counts those.
  */
-export async function readRemaining({ replicas }: MoveDeps, survey: Survey, options: RoundOptions) {
+export async function readRemaining({ holdings }: MoveDeps, survey: Survey, options: RoundOptions) {
   async function* covered() {
     for await (const chunk of survey.all())
       yield chunk.filter(
-        (each) => isOnDisk(replicas.guard, each, options.without) && isCovered(replicas.guard.observed(each, options)),
+        (each) => isOnDisk(holdings.guard, each, options.without) && isCovered(holdings.guard.observed(each, options)),
       )
   }
-  return replicas.departureReads.round(covered(), options)
+  return holdings.departureReads.round(covered(), options)
 }
 
 /**
@@ -44,7 +44,7 @@ export async function readRemaining({ replicas }: MoveDeps, survey: Survey, opti
  * replicas on draining peers and from former allocations, and throws LAST_REPLICA if those cannot be read.
  */
 export async function readAnyRemaining(deps: MoveDeps, survey: Survey, peer: PeerId, options: AbortOptions) {
-  const { guard, keptContentReads } = deps.replicas
+  const { guard, keptContentReads } = deps.holdings
   const how = { ...options, without: peer, needsOne: true }
   const fallbackOf = (observed: ObservedPin): readonly ObservedPin[] => {
     if (!isOnDisk(guard, observed, peer) || isCovered(guard.observed(observed, how))) return []
@@ -110,14 +110,14 @@ export async function assertNoLastReplica(
 }
 
 async function becomeCovered(
-  { state, replicas, clock }: MoveDeps,
+  { state, holdings, clock }: MoveDeps,
   cids: readonly CidText[],
   options: ConfirmOptions,
   budget = { rounds: SETTLE_ROUNDS },
 ): Promise<boolean> {
   const ifOpen = async (cid: CidText) => {
     const pin = await state.get(cid)
-    return pin === undefined || isCovered(await replicas.guard.confirm(pin, options)) ? [] : [cid]
+    return pin === undefined || isCovered(await holdings.guard.confirm(pin, options)) ? [] : [cid]
   }
   const openOf = async (some: readonly CidText[]) => (await Promise.all(some.map(ifOpen))).flat()
   // Check a few pins at a time: the first that still lacks replicas after the last round makes the result false.

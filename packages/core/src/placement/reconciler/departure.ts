@@ -71,8 +71,8 @@ export async function assessDeparture(
   peer: PeerId,
   { readsAll = false, skipsShort = false, isLenient = false, ...options }: DepartureOptions,
 ): Promise<Departure> {
-  const { replicas, adminStates } = deps
-  const { guard } = replicas
+  const { holdings, adminStates } = deps
+  const { guard } = holdings
   const planner = new Planner(deps, survey)
   const isAvailable = (other: PeerId) => survey.reports.get(other)?.isReachable || adminStates.has('maintenance', other)
   const others = guard.staying(peer).filter(isAvailable).length
@@ -147,7 +147,7 @@ export const remainingHolders = (deps: MoveDeps, observed: ObservedPin, peer: Pe
 
 /** Returns why a pin cannot get `needed` replicas on other peers without an operator's intervention. */
 function obstaclesOf(
-  { replicas: { guard } }: MoveDeps,
+  { holdings: { guard } }: MoveDeps,
   survey: Survey,
   observed: ObservedPin,
   { peer, plan: { move, shortage }, needed }: { peer: PeerId; plan: Plan; needed: number },
@@ -178,7 +178,7 @@ export function isOnDisk(guard: ReplicaGuard, observed: ObservedPin, peer: PeerI
   return state === 'unknown' && !isAllocatedTo(observed.pin, peer) ? mayRetain(guard, observed, peer) : mayHold(state)
 }
 
-const otherHolders = ({ replicas: { guard } }: MoveDeps, { replicas }: ObservedPin, peer: PeerId): readonly PeerId[] =>
+const otherHolders = ({ holdings: { guard } }: MoveDeps, { replicas }: ObservedPin, peer: PeerId): readonly PeerId[] =>
   [...replicas].flatMap(([other, state]) =>
     other !== peer && isConfirmed(state) && !guard.sharesNode(other, peer) && guard.standsIn(other, peer)
       ? [other]

@@ -9,8 +9,8 @@ import type { Disposition } from './plan.ts'
 const TIMESTAMP_SLACK_MS = 2_000
 
 /** Whether this peer has run for long enough to have a ping of every peer that is online. */
-export const hasHeardAll = ({ replicas, settings }: MoveDeps): boolean =>
-  replicas.observedMs >= pingLifetimeMs(settings.monitorPingIntervalMs)
+export const hasHeardAll = ({ holdings, settings }: MoveDeps): boolean =>
+  holdings.observedMs >= pingLifetimeMs(settings.monitorPingIntervalMs)
 
 /** Decides, for one survey, which peers have failed (docs/internals/replication.md#failure-detection). */
 export class Dispositions {
@@ -31,7 +31,7 @@ export class Dispositions {
     this.isMassFailure = massFailureOf(deps, reports) !== undefined
     for (const { peer, isReachable } of reports.values()) {
       const cutOffAt = isReachable ? undefined : deps.connectivity.reportOf(peer)?.cutOffAt
-      if (cutOffAt !== undefined && this.#isOverdue(deps.replicas.downtimeOf(peer))) this.#cutOffAt.set(peer, cutOffAt)
+      if (cutOffAt !== undefined && this.#isOverdue(deps.holdings.downtimeOf(peer))) this.#cutOffAt.set(peer, cutOffAt)
     }
   }
 
@@ -53,7 +53,7 @@ export class Dispositions {
   of(peer: PeerId, pin: Pin): Disposition {
     const disposition = this.#of(peer)
     if (disposition === 'maintenance')
-      return this.#isAway(peer) && !this.#deps.replicas.isExcused(peer, pin) ? 'failed' : disposition
+      return this.#isAway(peer) && !this.#deps.holdings.isExcused(peer, pin) ? 'failed' : disposition
     const { timestamp = 0n } = pin
     const cutOffAt = this.#cutOffAt.get(peer)
     const hasMissed = cutOffAt !== undefined && millisOf(timestamp) >= cutOffAt - TIMESTAMP_SLACK_MS
@@ -78,7 +78,7 @@ export class Dispositions {
   }
 
   #decide(peer: PeerId): Disposition {
-    const { replicas, peerSet, policy } = this.#deps
+    const { holdings, peerSet, policy } = this.#deps
     const report = this.#reports.get(peer)
     // A member without a report has joined since the survey.
     if (report === undefined && peerSet.storagePeers().includes(peer)) return 'active'
@@ -87,25 +87,25 @@ export class Dispositions {
     if (!isActive(state) || report?.confirms || report?.isRefused) return state
     if (report === undefined) return this.#decideOffline(peer)
     if (this.#isEvicted(peer)) return 'failed'
-    return isDown(this.#deps, report) && this.#isOverdue(replicas.downtimeOf(peer)) ? 'failed' : state
+    return isDown(this.#deps, report) && this.#isOverdue(holdings.downtimeOf(peer)) ? 'failed' : state
   }
 
   #decideNonMember(peer: PeerId): Disposition {
-    const { settings, replicas } = this.#deps
+    const { settings, holdings } = this.#deps
     if (this.#isEvicted(peer)) return 'removed'
     if (settings.disableRepinning) return 'active'
-    if ((replicas.absenceOf(peer) ?? Number.POSITIVE_INFINITY) >= settings.repinGraceMs) return 'removed'
+    if ((holdings.absenceOf(peer) ?? Number.POSITIVE_INFINITY) >= settings.repinGraceMs) return 'removed'
     this.#awaited.add(peer)
     return 'active'
   }
 
   /** Without a membership, a peer without a ping has failed at worst: it is never known to be gone for good. */
   #decideOffline(peer: PeerId): Disposition {
-    const { settings, replicas } = this.#deps
+    const { settings, holdings } = this.#deps
     const isEvicted = this.#isEvicted(peer)
     if (!isEvicted && settings.disableRepinning) return 'active'
     // Every peer passes on the pings that it gets, so no peer that this one reaches has heard from `peer` either.
-    if ((isEvicted || this.#isOverdue(replicas.absenceOf(peer))) && hasHeardAll(this.#deps)) return 'failed'
+    if ((isEvicted || this.#isOverdue(holdings.absenceOf(peer))) && hasHeardAll(this.#deps)) return 'failed'
     this.#awaited.add(peer)
     return 'active'
   }

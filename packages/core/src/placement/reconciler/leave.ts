@@ -19,7 +19,7 @@ export async function expel(deps: PlacementDeps, peer: PeerId, options: AbortOpt
  * Only the leaving peer can stop new content from arriving between the last check and the removal.
  */
 export async function tryLeave(deps: PlacementDeps, peer: PeerId, options: AbortOptions): Promise<boolean> {
-  const { self, replicas, tracker, adminStates } = deps
+  const { self, holdings, tracker, adminStates } = deps
   const isReady = async (surveying: Promise<Survey>, readsAll: boolean) => {
     using survey = await surveying
     if (!survey.reports.has(peer) || removalRefusal(deps, survey, peer) !== undefined) return false
@@ -30,7 +30,7 @@ export async function tryLeave(deps: PlacementDeps, peer: PeerId, options: Abort
     if (departure.movable > 0 && survey.reports.get(peer)?.isReachable) return false
     return (await settles(deps, survey, peer, departure, how)) && adminStates.has('leave', peer)
   }
-  if (!(await isReady(replicas.survey(options), false))) return false
+  if (!(await isReady(holdings.survey(options), false))) return false
 
   if (peer === self && !(await deps.uploadsFinished(options))) return false
   // When this peer is the one leaving, pause its tracker: a pin that completed here during the final check could be the

@@ -109,7 +109,7 @@ export class Planner {
 
   #plan(observed: ObservedPin, choose: Desired['choose']): Plan {
     const {
-      replicas: { guard },
+      holdings: { guard },
       monitor,
       policy,
     } = this.#deps
@@ -143,7 +143,7 @@ export class Planner {
     const dropping = move?.removed.filter(isTrustedHolder) ?? []
     if (move === undefined || dropping.length === 0) return planned
     const next = { replicas, pin: { ...pin, allocations: move.allocations } }
-    if (isCovered(deps.replicas.guard.observed(next, { dropping }))) return planned
+    if (isCovered(deps.holdings.guard.observed(next, { dropping }))) return planned
     const removed = move.removed.filter((peer) => !dropping.includes(peer))
     const rest = { ...move, removed, allocations: [...move.allocations, ...dropping] }
     return { move: move.added.length + removed.length === 0 ? undefined : rest, shortage }

@@ -119,7 +119,7 @@ export class Rebalancer {
       if (mustWait(deps, next)) postponed.push(next)
       else if (lackOfRoom(deps, next.to, largestOf(sizes)) !== undefined) round.lacksRoom = true
       else if (!this.#isOpen(next)) handled.delete(next)
-      else if (deps.replicas.reports.get(next.from)?.confirms) return this.#start({ ...next, pins }, sizes, options)
+      else if (deps.holdings.reports.get(next.from)?.confirms) return this.#start({ ...next, pins }, sizes, options)
       return false
     }
     round.moved += await runMoves(deps, due, Math.max(perSecond, MOVES_PER_SECOND), execute, options)

@@ -107,20 +107,20 @@ const isMovable = (deps: MoveDeps, { pin, replicas }: ObservedPin): boolean =>
  * Whether a member has been unable to confirm its replicas (for example because it is down) for less than
  * `repin_grace_period`. False if the member does confirm them.
  */
-export const isExpectedBack = ({ replicas, settings }: MoveDeps, peer: PeerId): boolean =>
-  (replicas.downtimeOf(peer) ?? Number.POSITIVE_INFINITY) < settings.repinGraceMs
+export const isExpectedBack = ({ holdings, settings }: MoveDeps, peer: PeerId): boolean =>
+  (holdings.downtimeOf(peer) ?? Number.POSITIVE_INFINITY) < settings.repinGraceMs
 
 /**
  * Whether a move must wait because its source or target peer is temporarily down, or because the target has just come
  * back and has not published metrics yet.
  */
 export function mustWait(deps: MoveDeps, { from, to }: Transfer): boolean {
-  const { replicas, allocator, monitor, capacity } = deps
+  const { holdings, allocator, monitor, capacity } = deps
   if (isExpectedBack(deps, from)) return true
-  if (!replicas.guard.staying().includes(to)) return false
-  if (replicas.downtimeOf(to) !== undefined) return isExpectedBack(deps, to)
+  if (!holdings.guard.staying().includes(to)) return false
+  if (holdings.downtimeOf(to) !== undefined) return isExpectedBack(deps, to)
   const hasMetrics = allocator.metricNames.every((name) => monitor.latest(name).some(({ peer }) => peer === to))
-  return !hasMetrics && replicas.reports.get(to)?.kind === 'current' && !capacity.isFull(to)
+  return !hasMetrics && holdings.reports.get(to)?.kind === 'current' && !capacity.isFull(to)
 }
 
 /** The pins of a planned move, and the versions that their name has got on the same peers since. */
@@ -143,7 +143,7 @@ export const transfer = (deps: MoveDeps, pin: Pin, { from, to }: Move, options: 
  * depends on the move, so it is not asked to try more than it has room for.
  */
 export function lackOfRoom(deps: MoveDeps, to: PeerId, size: number | undefined): string | undefined {
-  const report = deps.replicas.reports.get(to)
+  const report = deps.holdings.reports.get(to)
   if (!report?.confirms) return `${to} confirms no replicas: ${report?.error ?? 'it is not a member'}`
   const excluded = new Map(size === undefined ? [] : withoutRoom(deps, size, { isPendingCounted: true }))
   for (const other of deps.peerSet.storagePeers()) if (other !== to) excluded.set(other, 'not the target')
@@ -192,12 +192,12 @@ const takesPart = ({ policy, settings }: MoveDeps, peer: PeerId): boolean =>
 
 /** Returns the eligible peers with their loads and capacities. If any capacity is unknown, all count as equal. */
 async function factsOf(deps: MoveDeps, survey: Survey, sizer: Sizer, options: AbortOptions): Promise<BalanceFacts> {
-  const { self, monitor, allocator, replicas, adminStates, remote, ipfs, capacity, clock } = deps
+  const { self, monitor, allocator, holdings, adminStates, remote, ipfs, capacity, clock } = deps
   await freshMetrics(deps, options)
   const levels = allocator.metricNames.map(
     (name) => new Map(monitor.latest(name).map((metric) => [metric.peer, metric])),
   )
-  const peers = replicas.guard
+  const peers = holdings.guard
     .staying()
     .filter((peer) => survey.reports.get(peer)?.confirms && !adminStates.has('maintenance', peer))
     .filter((peer) => takesPart(deps, peer) && !deps.connectivity.isCutOff(peer))

@@ -97,7 +97,7 @@ export class Reconciler {
    */
   async repair(cid: CidText, options: AbortOptions): Promise<void> {
     const deps = this.#deps
-    using survey = await deps.replicas.survey(options)
+    using survey = await deps.holdings.survey(options)
     const pin = await deps.state.get(cid)
     const planner = new Planner(deps, survey, { evictsAll: true })
     for (const observed of await survey.observe(pin === undefined ? [] : [pin])) {
@@ -109,10 +109,10 @@ export class Reconciler {
   /** Runs one pass. Returns the delay until the next one if there is more to do. */
   async #pass(options: AbortOptions): Promise<number | undefined> {
     const deps = this.#deps
-    const { self, replicas, adminStates, clock } = deps
+    const { self, holdings, adminStates, clock } = deps
     if (!this.#hasWork || !moversOf(deps).includes(self)) return undefined
     this.#hasWork = false
-    using survey = await replicas.survey(options)
+    using survey = await holdings.survey(options)
     const movers = moversOf(deps)
     if (!movers.includes(self)) return undefined
     const isCoordinator = coordinatorOf(deps) === self
@@ -220,7 +220,7 @@ export class Reconciler {
   }
 
   async #leave(options: AbortOptions): Promise<number | undefined> {
-    const { self, adminStates, replicas, peerSet, policy } = this.#deps
+    const { self, adminStates, holdings, peerSet, policy } = this.#deps
     if (!policy.changesMembers) return undefined
     adminStates.revokeRecordsOf((peer) => !peerSet.storagePeers().includes(peer))
     using check = timeCheck(this.#deps)
@@ -229,7 +229,7 @@ export class Reconciler {
       report === undefined || (report.isReachable && report.kind === 'current')
     const isCoordinator = coordinatorOf(this.#deps) === self
     for (const peer of leaving) {
-      if (peer !== self && (!isCoordinator || leavesByItself(replicas.reports.get(peer)))) continue
+      if (peer !== self && (!isCoordinator || leavesByItself(holdings.reports.get(peer)))) continue
       if (!(await tryLeave(this.#deps, peer, options)) || peer !== self) continue
       this.#left.resolve()
       this.#left = Promise.withResolvers()

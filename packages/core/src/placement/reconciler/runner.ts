@@ -53,7 +53,7 @@ export async function reconcilePin(
   const dropsReplica = move.removed.some((peer) => mayHold(observed.replicas.get(peer)))
   const next = { ...pin, allocations: move.allocations }
   const mayRemove =
-    !dropsReplica || isCovered(await deps.replicas.guard.confirm(next, { ...options, dropping: move.removed }))
+    !dropsReplica || isCovered(await deps.holdings.guard.confirm(next, { ...options, dropping: move.removed }))
   if (!mayRemove && move.added.length === 0) return false
   const allocations = mayRemove ? move.allocations : [...move.allocations, ...move.removed]
   // Refresh the timestamp: trackers fetch recent pins first, and a repair is urgent. A pin with a name keeps its own,

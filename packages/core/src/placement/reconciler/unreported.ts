@@ -46,7 +46,7 @@ export class UnreportedContent {
   async mark(pins: readonly ObservedPin[], options: AbortOptions): Promise<readonly ObservedPin[]> {
     const report = this.#report
     if (report === undefined) return pins
-    const { lastSeen } = this.#deps.replicas
+    const { lastSeen } = this.#deps.holdings
     if (!report.isReachable) return pins.map((each) => (confirmedOf(each) === 0 ? lastSeen.corrected(each) : each))
     const marked = new Map<ObservedPin, ObservedPin>()
     await inParallel(this.#inDoubt(report, pins), CONCURRENCY, async (observed) => {
@@ -70,9 +70,9 @@ export class UnreportedContent {
     const { pin } = observed
     const deps = this.#deps
     const ofRoot = { ...options, without: peer, isRootOnly: true, isLenient: true }
-    const isRootNeeded = deps.needs.needsRoot(pin) && !isCovered(await deps.replicas.guard.confirm(pin, ofRoot))
+    const isRootNeeded = deps.needs.needsRoot(pin) && !isCovered(await deps.holdings.guard.confirm(pin, ofRoot))
     const needsAll = !isAwaited(observed, peer) && !isRootNeeded
-    const call = (to: AbortOptions) => deps.replicas.probe.stores(peer, pin.cid, needsAll ? 'whole' : 'root', to)
+    const call = (to: AbortOptions) => deps.holdings.probe.stores(peer, pin.cid, needsAll ? 'whole' : 'root', to)
     try {
       return await within(deps.clock, TIMEOUT_MS, options, call)
     } catch (err) {

@@ -11,11 +11,11 @@ afterEach(() => world.stop())
 
 /** Lets an hour pass while the leader evaluates its next survey, as when its container is paused. */
 function pauseDuringNextCount(): void {
-  const { replicas } = world.first.deps
-  const { survey } = replicas
-  replicas.survey = async (options) => {
-    replicas.survey = survey
-    const result = await replicas.survey(options)
+  const { holdings } = world.first.deps
+  const { survey } = holdings
+  holdings.survey = async (options) => {
+    holdings.survey = survey
+    const result = await holdings.survey(options)
     const { fingerprint } = result
     const get = () => {
       world.clock.skip(PAUSE_MS)

@@ -30,7 +30,7 @@ export function wireAccounts(inputs: ServiceInputs, services: Services): Account
     capacity: inputs.capacity.capacity,
     adminStates,
     backupGuard,
-    replicas: inputs.replication.replicas,
+    holdings: inputs.replication.holdings,
     reader,
     placement,
     status,

@@ -28,7 +28,7 @@ export function wireContent(
   const { capacity } = inputs.capacity
   const { adminStates, identity, monitor, peerNames } = inputs.membership
   const { reader, sender, gatedTracker, checker, watchedIpfs } = inputs.storage
-  const { replicas } = inputs.replication
+  const { holdings } = inputs.replication
   return {
     addDeps: {
       self,
@@ -45,7 +45,7 @@ export function wireContent(
       reader,
       pins,
       placement,
-      replicas,
+      holdings,
       remote,
       clock,
       logger,
@@ -63,7 +63,7 @@ export function wireContent(
       adminStates,
       peerNames,
       checker,
-      replicas,
+      holdings,
       remote,
       random,
       clock,
@@ -79,8 +79,8 @@ export function wireCollection(inputs: ServiceInputs, pins: GcDeps['pins']): Col
   const { autoGc, capacity, removal } = inputs.capacity
   const { identity, peerNames } = inputs.membership
   const { holds, ledger, blockStore, reader, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
-  const { replicas } = inputs.replication
-  const sourceDeps = { self, state: gatedPinset, ipfs: watchedIpfs, ledger, checker, needs, replicas, history }
+  const { holdings } = inputs.replication
+  const sourceDeps = { self, state: gatedPinset, ipfs: watchedIpfs, ledger, checker, needs, holdings, history }
   const unconfirmed = new UnconfirmedPins(sourceDeps)
   if (policy.confirmsBeforeDeleting) holds.register(unconfirmed)
   holds.register(lostPins({ ...sourceDeps, orphans: adoption }))

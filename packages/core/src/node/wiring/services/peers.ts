@@ -18,7 +18,7 @@ export function wirePeers(inputs: ServiceInputs): PeerParts {
   const { capacity } = inputs.capacity
   const { adminStates, identity, informers, monitor, peerNames, backupGuard } = inputs.membership
   const { gatedTracker, watchedIpfs } = inputs.storage
-  const { replicas, connectivity } = inputs.replication
+  const { holdings, connectivity } = inputs.replication
   const peersDeps: PeersDeps = {
     self,
     version,
@@ -26,7 +26,7 @@ export function wirePeers(inputs: ServiceInputs): PeerParts {
     policy,
     identity,
     peerSet,
-    replicas,
+    holdings,
     consensus,
     adminStates,
     peerNames,
@@ -56,10 +56,10 @@ export function wirePeers(inputs: ServiceInputs): PeerParts {
     isConnected,
     pingIntervalMs: settings.monitorPingIntervalMs,
     leavesToOthers: () => skippedTasksOf(policy),
-    isInSync: () => replicas.reporter.isInSync,
+    isInSync: () => holdings.reporter.isInSync,
     linksReport: () => ({
       ...connectivity.report(),
-      coordinator: appointeeOf({ self, replicas, policy, consensus, connectivity }),
+      coordinator: appointeeOf({ self, holdings, policy, consensus, connectivity }),
     }),
     workers: inputs.common.workers,
     clock,

@@ -31,7 +31,7 @@ export function wirePins(
     capacity,
     peerNames,
     reader,
-    replicas: inputs.replication.replicas,
+    holdings: inputs.replication.holdings,
     monitor,
     placement,
     status,

@@ -9,7 +9,7 @@ export function wirePlacement(inputs: ServiceInputs, peers: PeerService): Placem
   const { capacity } = inputs.capacity
   const { adminStates, monitor } = inputs.membership
   const { blockStore, gatedTracker, watchedIpfs } = inputs.storage
-  const { allocator, replicas, connectivity, inFlight, metricsTimedOutAt, awaitedOutages } = inputs.replication
+  const { allocator, holdings, connectivity, inFlight, metricsTimedOutAt, awaitedOutages } = inputs.replication
   return new Placement({
     // To allocate a pin:
     self,
@@ -21,7 +21,7 @@ export function wirePlacement(inputs: ServiceInputs, peers: PeerService): Placem
     inFlight,
     monitor,
     capacity,
-    replicas,
+    holdings,
     metricsTimedOutAt,
     awaitedOutages,
     remote,

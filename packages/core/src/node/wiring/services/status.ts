@@ -17,7 +17,7 @@ export function wireStatus(
   const { capacity } = inputs.capacity
   const { adminStates, identity, monitor, peerNames, backupGuard } = inputs.membership
   const { holds, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
-  const { allocator, replicas, connectivity } = inputs.replication
+  const { allocator, holdings, connectivity } = inputs.replication
   return new StatusService({
     self,
     version,
@@ -39,7 +39,7 @@ export function wireStatus(
     checker,
     adoption,
     allocator,
-    replicas,
+    holdings,
     connectivity,
     monitoring,
     placement,

@@ -29,7 +29,7 @@ import { listedMaxOf, Suspects } from './suspects.ts'
 import { type VerdictDeps, Verdicts } from './verdicts.ts'
 import { awaitPinned, type Wait, type Waited } from './wait.ts'
 
-export interface ObserverDeps extends DomainsDeps, Omit<VerdictDeps, keyof DomainsDeps> {
+export interface HoldingsDeps extends DomainsDeps, Omit<VerdictDeps, keyof DomainsDeps> {
   readonly self: PeerId
   readonly policy: ConsensusPolicy
   readonly settings: DomainsDeps['settings'] & Pick<ClusterSettings, 'disableRepinning'>
@@ -65,7 +65,7 @@ export interface SurveyOptions extends ObserveOptions {
  * Answers "who has it?" for the whole peer: `ask` about some CIDs, `survey` all pins, or wait with `whenPinned`. `verdicts`
  * judges the answers (docs/internals/replication.md#asking-the-peers).
  */
-export class ReplicaObserver {
+export class Holdings {
   /** Asks one peer. */
   readonly probe: Probe
   readonly verdicts: Verdicts
@@ -76,7 +76,7 @@ export class ReplicaObserver {
   readonly keptContentReads: DepartureReads
   readonly lastSeen: LastSeen
   readonly lastConfirmed: LastConfirmed
-  readonly #deps: ObserverDeps
+  readonly #deps: HoldingsDeps
   readonly #surveyDeps: SurveyDeps
   readonly #collectDeps: CollectDeps
   readonly #written = new Set<CidSet>()
@@ -102,7 +102,7 @@ export class ReplicaObserver {
   readonly #awaitedSince = new Map<PeerId, number>()
   #firstSurveyAt: number | undefined
 
-  constructor(deps: ObserverDeps) {
+  constructor(deps: HoldingsDeps) {
     const { self, state, log, remote, reports, identity, adminStates, monitor, policy, clock } = deps
     this.#deps = deps
     this.lastConfirmed = deps.lastConfirmed
