@@ -1,7 +1,7 @@
 /** What the peer checks and records when `save` adds a version (docs/reference/retention.md). */
 
 import querystring from 'node:querystring'
-import { differingOptions, isHolding, type RequestRecord, type StoredRequest } from '@cluster/accounts'
+import { differingOptions, isUnreleased, type RequestRecord, type StoredRequest } from '@cluster/accounts'
 import { type AddOptions, ClusterError, dateOf, formatTime, nanosOf, PinKey, pinMarks } from '@cluster/interface'
 
 type Metadata = AddOptions['metadata']
@@ -81,10 +81,10 @@ export function marksOfUpload(night: Night): { readonly metadata: Metadata; read
     }
   }
   const metadata = { ...inherited, ...sent, ...sized, [PinKey.savedAt]: `${nowMs}` }
-  const good = versions.find((version) => isHolding(version) && pinMarks(version).loss === undefined)
+  const good = versions.find((version) => isUnreleased(version) && pinMarks(version).loss === undefined)
   const loss = good === undefined || good === same || given.acceptsLoss ? undefined : lossOf(good, metadata)
   // A version that was good once must not lose its place among the good ones.
-  const wasGood = same !== undefined && isHolding(same) && pinMarks(same).loss === undefined
+  const wasGood = same !== undefined && isUnreleased(same) && pinMarks(same).loss === undefined
   return { metadata: loss === undefined || wasGood ? metadata : { ...metadata, [PinKey.loss]: loss }, loss }
 }
 

@@ -2,7 +2,7 @@
 
 import {
   type BackupLine,
-  isHolding,
+  isUnreleased,
   ownerNames,
   type RequestRecord,
   restoreCommandOf,
@@ -89,7 +89,7 @@ async function beginRestore(deps: AccountDeps, options: RestoreOptions & AbortOp
         for await (const requests of scanRequests(rows, name, reads)) {
           const found = await seen.level.getMany(requests.map(keyOf))
           yield requests
-            .filter((request, i) => found[i] === undefined && isHolding(request))
+            .filter((request, i) => found[i] === undefined && isUnreleased(request))
             .map((each) => claimOf(each))
         }
     },

@@ -1,6 +1,6 @@
 /** An undo or a restore adds no version to a site, which would make it public (docs/reference/backups.md#links). */
 
-import { isHolding, type RequestRecord, versionsOf } from '@cluster/accounts'
+import { isUnreleased, type RequestRecord, versionsOf } from '@cluster/accounts'
 import { ClusterError, type RestoredPin } from '@cluster/interface'
 import type { StepOptions } from '@cluster/peer-kit'
 import type { AccountDeps } from './deps.ts'
@@ -15,7 +15,7 @@ export async function keepOffSites(
   { isDryRun, signal, by }: StepOptions,
 ): Promise<Pick<RestoredPin, 'linkNote'>> {
   if (keep === undefined) return {}
-  const versions = versionsOf(deps.store.tables, account, name).filter(isHolding)
+  const versions = versionsOf(deps.store.tables, account, name).filter(isUnreleased)
   if (versions.some((version) => version.cid === cid)) return {}
   const options = { ...(signal && { signal }), ...(by && { by }) }
   const api = deps.sites.of(account)

@@ -3,7 +3,7 @@
  * with a higher `keep`, and the peers remove what its policy does not keep (docs/reference/retention.md).
  */
 
-import { ifSameVersions, isHolding, type RequestRecord, type StoredRequest, versionsOf } from '@cluster/accounts'
+import { ifSameVersions, isUnreleased, type RequestRecord, type StoredRequest, versionsOf } from '@cluster/accounts'
 import {
   type AbortOptions,
   BACKUP_RETENTION,
@@ -78,7 +78,7 @@ export function withRetention(deps: AccountDeps, next: RequestRecord, policy: Re
 
 /** Content that returns is still the version of the periods that it was kept for. */
 function datesOf(next: RequestRecord, versions: readonly StoredRequest[]): string {
-  const same = versions.find((version) => version.id === next.id && isHolding(version))
+  const same = versions.find((version) => version.id === next.id && isUnreleased(version))
   if (same === undefined) return `${next.createdAt}`
   const isUnchanged = same === versions[0]
   const former = keptTerms(versions).filter(

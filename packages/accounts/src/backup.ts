@@ -6,7 +6,7 @@ import { type Command, parseCommand, versionOf } from './commands.ts'
 import { KEYS, subjectOfKey } from './keys.ts'
 import {
   accountRecord,
-  isHolding,
+  isUnreleased,
   recordOf,
   requestRecord,
   type StoredRequest,
@@ -81,7 +81,7 @@ function linesOfRequest(
   pin: (cid: string) => Pin | undefined,
 ): readonly BackupLine[] {
   if (request.state === 'retired') return []
-  if (isHolding(request))
+  if (isUnreleased(request))
     return [{ request: recordOf(request), allocations: pin(targetOf(request).cid)?.allocations ?? [] }]
   // While the cluster has version 1, each of its members must be able to read its backups.
   return tables.version > 1 ? [{ request: recordOf(request), allocations: [], error: request.error ?? '' }] : []

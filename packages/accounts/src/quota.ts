@@ -7,7 +7,7 @@ import { chargeChange, chargeOf, ownCharge } from './charges.ts'
 import { higher } from './combine.ts'
 import type { Refusal } from './commands.ts'
 import { uploadTargetOf } from './displaced.ts'
-import { isHolding, type StoredRequest } from './records.ts'
+import { isUnreleased, type StoredRequest } from './records.ts'
 import { bytesChange } from './shares.ts'
 import type { Tables } from './tables.ts'
 
@@ -31,7 +31,7 @@ const exceeded = (quota: 'pins' | 'bytes' | 'replication', limit: number, needed
   refusal: { code: 'QUOTA_EXCEEDED', data: { quota, limit, needed } },
 })
 
-const startsHolding = ({ before }: Write): boolean => before === undefined || !isHolding(before)
+const startsHolding = ({ before }: Write): boolean => before === undefined || !isUnreleased(before)
 
 /** Content of unknown size takes at least one byte. */
 const sizeAfter = (write: Write): number => write.after.size ?? Number(startsHolding(write))

@@ -115,7 +115,7 @@ export interface StoredRequest extends RequestRecord {
 }
 
 export const isListed = ({ state }: StoredRequest): boolean => state === undefined || state === 'released'
-export const isHolding = ({ state }: StoredRequest): boolean => state !== 'released'
+export const isUnreleased = ({ state }: StoredRequest): boolean => state !== 'released'
 /** Whether the account may read the content. IPFS stores what it fetches, so the quota must have admitted it. */
 export const isReadable = ({ mode, status, isSizeFinal }: StoredRequest): boolean =>
   mode === 'recursive' && (status === 'pinned' || isSizeFinal === true)

@@ -5,7 +5,7 @@ import type { CommandOf, Difference, Outcome } from './commands.ts'
 import { outdated, outdatedBy, outdatedByUpload, replacedBy, uploadTargetOf, versionsOf } from './displaced.ts'
 import { KEYS } from './keys.ts'
 import { checkQuota } from './quota.ts'
-import { isHolding, isListed, type RequestRecord, type StoredRequest, TIME_MAX } from './records.ts'
+import { isListed, isUnreleased, type RequestRecord, type StoredRequest, TIME_MAX } from './records.ts'
 import { recordRequest, writeRequest, writeShare } from './request-store.ts'
 import { awaitsVerdict, keptShare, shareAfter } from './shares.ts'
 import type { Tables } from './tables.ts'
@@ -43,7 +43,7 @@ export function putRequest(tx: Transaction, command: CommandOf<'put'>): Outcome 
   const updated = withProgress(tx, asked, before, replaces ?? before?.replaces)
   const after: StoredRequest = command.ignoresQuota ? { ...updated, isRestored: true } : updated
   const displaced = () => displacedBy(tables, after, command)
-  const offered = before && isHolding(before) ? undefined : difference
+  const offered = before && isUnreleased(before) ? undefined : difference
   const share = offered ? shareAfter(tables, after, offered) : keptShare(before, after)
   const write = { before, after: { ...after, share }, displaced }
   const { refusal, credit } = command.ignoresQuota ? {} : checkQuota(tables, write)
@@ -54,7 +54,7 @@ export function putRequest(tx: Transaction, command: CommandOf<'put'>): Outcome 
     writeRequest(
       tx,
       replaced,
-      isHolding(replaced) ? { ...replaced, state: 'replaced', replacedBy: after.id } : retired(replaced),
+      isUnreleased(replaced) ? { ...replaced, state: 'replaced', replacedBy: after.id } : retired(replaced),
     )
   writeRequest(tx, before, { ...after, credit }, { allocations, time: wanted.createdAt })
   compareVersion(tx, after, offered)
@@ -80,7 +80,7 @@ export function reportRequest(tx: Transaction, command: CommandOf<'report'>): Ou
   const { account, id, replicationFactorMin, status, error } = command
   const before = tx.tables.request(account, id)
   if (before?.replicationFactorMin !== replicationFactorMin) return {}
-  if (before.status === 'pinned' || !isHolding(before) || before.state === 'retired') return {}
+  if (before.status === 'pinned' || !isUnreleased(before) || before.state === 'retired') return {}
   const size = before.isSizeFinal || command.size === undefined ? before.size : Math.max(before.size ?? 0, command.size)
   const reported: StoredRequest = { ...before, status, error, size, ...(status === 'pinned' && { isSizeFinal: true }) }
   const displaced = () => displacedBy(tx.tables, reported)
@@ -166,7 +166,7 @@ function createdAtOf(
   const isRollback =
     keep !== undefined && how !== 'restore' && tables.named(account, name).versions[0] !== before?.createdAt
   // Repeating a released request starts over.
-  if (before !== undefined && !isRollback && (how === 'restore' || isHolding(before))) return before.createdAt
+  if (before !== undefined && !isRollback && (how === 'restore' || isUnreleased(before))) return before.createdAt
   const { latest } = tables.usage(account)
   let free = Math.min(Math.max(createdAt, latest + 1), TIME_MAX)
   while (free <= latest && tables.requestAt(account, free) !== undefined) free--
@@ -181,7 +181,7 @@ function withProgress(
   replaces: string | undefined,
 ): StoredRequest {
   const request: StoredRequest = { ...asked, replaces, status: 'queued' }
-  if (before === undefined || !isHolding(before))
+  if (before === undefined || !isUnreleased(before))
     return needsWrapper(asked.account, tx.pin(asked.cid)) ? { ...request, isWrapped: true } : request
   const { size, isSizeFinal } = asked.isSizeFinal && !before.isSizeFinal ? asked : before
   const [had, min] = [before.replicationFactorMin, asked.replicationFactorMin]
@@ -201,7 +201,7 @@ const released = (request: StoredRequest, error: string): StoredRequest => ({
 
 /** A released request holds nothing, but a retired one would. So a released one is removed on the spot. */
 const retired = (request: StoredRequest): StoredRequest | undefined =>
-  isHolding(request) ? { ...request, state: 'retired' } : undefined
+  isUnreleased(request) ? { ...request, state: 'retired' } : undefined
 
 /** The requests that go away once `request` is pinned. `put` is the command that is about to write it, if any. */
 export function displacedBy(tables: Tables, request: StoredRequest, put?: CommandOf<'put'>): readonly StoredRequest[] {

@@ -1,7 +1,7 @@
 import { chargeChange } from './charges.ts'
 import { type Placing, updateHold } from './combine.ts'
 import { indexKeysOf, KEYS, requestKey } from './keys.ts'
-import { type Former, isHolding, isListed, recordOf, type Share, type StoredRequest } from './records.ts'
+import { type Former, isListed, isUnreleased, recordOf, type Share, type StoredRequest } from './records.ts'
 import { canShare, dependentsOf, inheritedShare, keptShare } from './shares.ts'
 import { targetOf } from './target.ts'
 import type { Transaction } from './transaction.ts'
@@ -39,14 +39,14 @@ function write(tx: Transaction, before: Maybe, written: Maybe, placing?: Placing
 
   updateUsage(tx, subject.account, before, after)
   updateVersions(tx, subject, before, after)
-  const [held, holds] = [before, after].map((request) => (request && isHolding(request) ? request : undefined))
+  const [held, holds] = [before, after].map((request) => (request && isUnreleased(request) ? request : undefined))
   if ((held === undefined) !== (holds === undefined) || (placing && holds))
     updateHold(tx, targetOf(subject).cid, { before: held, after: holds }, placing)
 }
 
 /** A request has no credit once it has succeeded or failed. */
 function withCharge(request: StoredRequest): StoredRequest {
-  const isSettled = request.status === 'pinned' || request.state === 'retired' || !isHolding(request)
+  const isSettled = request.status === 'pinned' || request.state === 'retired' || !isUnreleased(request)
   return { ...request, sharesCharge: true, credit: isSettled ? undefined : request.credit }
 }
 

@@ -8,7 +8,7 @@ import { type AbortOptions, ERRORS, type Rows } from '@cluster/interface'
 import { applyCommand } from './apply.ts'
 import type { Command, CommandOf, Refusal } from './commands.ts'
 import { bytesFreedBy, checkQuota } from './quota.ts'
-import { isHolding, type StoredRequest } from './records.ts'
+import { isUnreleased, type StoredRequest } from './records.ts'
 import { displacedBy } from './request-commands.ts'
 import { writeRequest } from './request-store.ts'
 import { pendingRequests } from './scans.ts'
@@ -55,7 +55,7 @@ const isPendingReplacement = (request: StoredRequest | undefined): request is St
   request !== undefined &&
   (request.replaces ?? request.keep) !== undefined &&
   request.status !== 'pinned' &&
-  isHolding(request)
+  isUnreleased(request)
 
 const release = ({ size, ...report }: CommandOf<'report'>, error: string | undefined): Command => ({
   ...report,

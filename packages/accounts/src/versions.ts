@@ -14,7 +14,7 @@ import {
 } from '@cluster/interface'
 import { REQUESTERS_MAX } from './combine.ts'
 import { createdAtOf, KEYS, rangeOf } from './keys.ts'
-import { isHolding, isListed, type StoredRequest } from './records.ts'
+import { isListed, isUnreleased, type StoredRequest } from './records.ts'
 import { firstRows, ownerNames, scanHistory, scanNamedPins, scanRequests } from './scans.ts'
 import { Tables } from './tables.ts'
 
@@ -22,7 +22,7 @@ import { Tables } from './tables.ts'
 const REQUESTS_MAX = 100
 
 const isVersion = (request: StoredRequest | undefined): request is StoredRequest =>
-  request?.keep !== undefined && isListed(request) && isHolding(request)
+  request?.keep !== undefined && isListed(request) && isUnreleased(request)
 
 const namesOf = (requests: readonly (StoredRequest | undefined)[]): readonly string[] => [
   ...new Set(requests.filter(isVersion).map(({ name }) => name)),

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   type CommandOf,
-  isHolding,
+  isUnreleased,
   likelyBases,
   openComparisons,
   possibleBases,
@@ -61,7 +61,7 @@ function accountWith(quota: Quota, version = 3) {
     state.apply({ type: 'compared', account, id: open.version.id, difference })
     return true
   }
-  const charged = () => requestsIn(state).filter((request) => isHolding(request) && request.state !== 'retired')
+  const charged = () => requestsIn(state).filter((request) => isUnreleased(request) && request.state !== 'retired')
   return {
     state,
     put,

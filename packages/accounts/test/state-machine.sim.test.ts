@@ -1,7 +1,7 @@
 import { ownPinOf, type Pin, REQUEST_STATUSES, requestersOf } from '@cluster/interface'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { higher, isHolding, isListed } from '../src/index.ts'
+import { higher, isListed, isUnreleased } from '../src/index.ts'
 import { indexKeysOf } from '../src/keys.ts'
 import { ACCOUNTS, actions, bytesOf, CIDS, PEER, QUOTA, requestsIn, run } from './actions.ts'
 import type { State } from './state.ts'
@@ -9,7 +9,7 @@ import type { State } from './state.ts'
 it('a CID is pinned exactly while something needs it, with the highest replication and depth', () => {
   const check = (state: State, own: ReadonlyMap<string, Pin>) => {
     for (const cid of CIDS) {
-      const requests = requestsIn(state).filter((request) => request.cid === cid && isHolding(request))
+      const requests = requestsIn(state).filter((request) => request.cid === cid && isUnreleased(request))
       const needs = [...requests, ...(own.has(cid) ? [own.get(cid) as Pin] : [])]
       const pin = state.getSync(cid)
       expect(pin !== undefined).toBe(needs.length > 0)

@@ -1,6 +1,13 @@
 /** Shows and finds the administrators' named pins in the pinset. An account's are only in its own view. */
 
-import { adminVersionCids, isHolding, mayBeAdminVersion, queryRequests, Tables, versionNames } from '@cluster/accounts'
+import {
+  adminVersionCids,
+  isUnreleased,
+  mayBeAdminVersion,
+  queryRequests,
+  Tables,
+  versionNames,
+} from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
@@ -36,7 +43,7 @@ async function expiryOf(rows: Rows, pin: Pin, options: AbortOptions): Promise<Pi
   const { requests, next } = await queryRequests(rows, accounts, { cids: [pin.cid], limit: REQUESTS_MAX }, options)
   const ends = [
     ...ownPins([pin]).map(({ expireAt }) => expireAt),
-    ...requests.filter(isHolding).map(({ expiresAt }) => (expiresAt === undefined ? undefined : nanosOf(expiresAt))),
+    ...requests.filter(isUnreleased).map(({ expiresAt }) => (expiresAt === undefined ? undefined : nanosOf(expiresAt))),
   ]
   return next === undefined ? ends.reduce(laterExpiry, ends[0]) : undefined
 }

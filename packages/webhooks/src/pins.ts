@@ -1,4 +1,4 @@
-import { isHolding, type StoredRequest, subjectOfKey } from '@cluster/accounts'
+import { isUnreleased, type StoredRequest, subjectOfKey } from '@cluster/accounts'
 import type { Peer } from '@cluster/core'
 import {
   type AbortOptions,
@@ -76,9 +76,9 @@ export function requestEventOf(
   const { account, id, cid, name, metadata, status, size, error, createdAt, replicationFactorMin } = request
   if (status !== 'pinned' && status !== 'failed') return undefined
   const former: StoredRequest | undefined = before === undefined ? undefined : JSON.parse(before)
-  const isFinal = !isHolding(request)
+  const isFinal = !isUnreleased(request)
   // A request that is given up from the start was restored from a backup, and has had its event.
-  const isNews = isFinal ? former !== undefined && isHolding(former) : former?.status !== status
+  const isNews = isFinal ? former !== undefined && isUnreleased(former) : former?.status !== status
   if (!isNews) return undefined
   const subject = [account, id, createdAt, replicationFactorMin, ...(isFinal ? ['final'] : [])].join('/')
   const data = {

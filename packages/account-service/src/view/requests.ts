@@ -2,8 +2,8 @@ import { isDeepStrictEqual } from 'node:util'
 import {
   type Command,
   ifUnchanged,
-  isHolding,
   isListed,
+  isUnreleased,
   queryRequests,
   type RequestRecord,
   type StoredRequest,
@@ -313,7 +313,7 @@ export class AccountRequests implements RequestApi {
   metBy(cid: CidText, name: string | undefined): Pin | undefined {
     const request =
       name === undefined ? this.inMode(cid, 'recursive') : this.#listed(versionId(this.name, { cid, name }))
-    return request !== undefined && isHolding(request) ? pinOfRequest(request) : undefined
+    return request !== undefined && isUnreleased(request) ? pinOfRequest(request) : undefined
   }
 
   async removeAll(requests: readonly StoredRequest[], options: ChangeOptions): Promise<void> {
@@ -338,7 +338,7 @@ export class AccountRequests implements RequestApi {
     const { rows, tables } = this.deps.store
     // A lookup is much cheaper than a scan, and most CIDs have one request.
     const needs = tables.needs(targetOf(request).cid).filter(([account]) => account === this.name)
-    const others = needs.reduce((sum, need) => sum + need[4], isHolding(request) ? -1 : 0)
+    const others = needs.reduce((sum, need) => sum + need[4], isUnreleased(request) ? -1 : 0)
     return others > 0 ? versionNames(rows, this.name, request.cid, options) : []
   }
 

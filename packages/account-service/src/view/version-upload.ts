@@ -1,7 +1,7 @@
 /** An upload that becomes a version of a named pin (docs/reference/accounts.md#uploading-a-version). */
 
 import { isDeepStrictEqual } from 'node:util'
-import { higher, ifSameVersions, isHolding, outdatedByNext, type StoredRequest, versionsOf } from '@cluster/accounts'
+import { higher, ifSameVersions, isUnreleased, outdatedByNext, type StoredRequest, versionsOf } from '@cluster/accounts'
 import {
   type AddOptions,
   BACKUP_RETENTION,
@@ -173,7 +173,7 @@ async function commit({ requests, given, options }: Wanted, plan: Plan, uploaded
   const nowMs = Math.round(requests.deps.clock.now())
   const { loss, metadata: marked } = marksOfUpload({ versions, given, same, bytes, nowMs })
   // If only new files are missing, the upload repeats a complete version, which must stay one.
-  const repeatsComplete = same !== undefined && isHolding(same) && !isIncompleteVersion(same)
+  const repeatsComplete = same !== undefined && isUnreleased(same) && !isIncompleteVersion(same)
   const lacksFiles = given.isIncomplete || loss !== undefined || isIncompleteVersion(edited ?? given)
   const metadata = withVersionMarks(marked, given, { isIncomplete: lacksFiles && !repeatsComplete })
   const version = withoutFollowing({ ...given, cid, metadata, userAllocations: [] })

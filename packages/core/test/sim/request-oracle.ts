@@ -1,4 +1,4 @@
-import { isHolding, isListed, type StoredRequest, Tables } from '@cluster/accounts'
+import { isListed, isUnreleased, type StoredRequest, Tables } from '@cluster/accounts'
 import { type CidText, ownPinOf, type Pin, type RowWrite, requestersOf } from '@cluster/interface'
 import type { RaftPeer } from '../../src/node/create-peer.ts'
 import type { Environment, Machine } from './environment.ts'
@@ -126,7 +126,7 @@ export class RequestOracle {
     for (const request of this.requests) {
       const { state, status, cid, replicationFactorMin: min, expiresAt } = request
       if (state === 'retired' || expiresAt !== undefined) yield `${textOf(request)} is not removed`
-      else if (isHolding(request) && status !== 'pinned' && replicasOf(cid) >= (min < 0 ? members : min))
+      else if (isUnreleased(request) && status !== 'pinned' && replicasOf(cid) >= (min < 0 ? members : min))
         yield `${textOf(request)} has its replicas, but is ${status}`
     }
   }
@@ -136,7 +136,7 @@ export class RequestOracle {
     const tables = new Tables(peer.state.rows)
     const requests = [...this.#ever.values()]
       .flatMap(({ request }) => (request.cid === cid ? (tables.request(request.account, request.id) ?? []) : []))
-      .filter(isHolding)
+      .filter(isUnreleased)
     const pin = peer.state.getSync(cid)
     const own = pin && ownPinOf(pin)
     const factorsOf = (needs: readonly Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax'>[]) =>
@@ -204,12 +204,12 @@ export class RequestOracle {
     if (content === undefined) return
     const earlier = this.#minimums.get(key)
     if (earlier !== undefined) earlier.until = Math.min(earlier.until, now)
-    if (after !== undefined && isHolding(after)) {
+    if (after !== undefined && isUnreleased(after)) {
       const minimum = { min: Math.max(1, min), until: Infinity, isRequested: true }
       this.#minimums.set(key, minimum)
       content.minimums.push(minimum)
       content.requestedAt ??= now
-    } else if (!this.requests.some((other) => other.cid === cid && isHolding(other))) {
+    } else if (!this.requests.some((other) => other.cid === cid && isUnreleased(other))) {
       content.requestedAt = undefined
       oracle.afterRelease(content)
     }

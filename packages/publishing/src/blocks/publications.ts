@@ -1,4 +1,4 @@
-import { isHolding, isReadable, type StoredRequest, targetOf } from '@cluster/accounts'
+import { isReadable, isUnreleased, type StoredRequest, targetOf } from '@cluster/accounts'
 import { type CidText, type ConsensusSession, publishedUntil, type SiteAddress } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { decodableLinks, isPast, ownPin, rootOwnersOf } from '@cluster/peer-kit'
@@ -112,7 +112,7 @@ export class Publications {
     const { cid, isWrapped, expiresAt = Number.POSITIVE_INFINITY } = request
     if (!isActive(this.#accounts.find(request.account))) return undefined
     const hasExpired = () => Math.min(expiresAt, until) <= this.#deps.steadyClock.now()
-    if (!isHolding(request) || !isReadable(request) || hasExpired()) return undefined
+    if (!isUnreleased(request) || !isReadable(request) || hasExpired()) return undefined
     return { owner: { pin: targetOf(request).cid, codec: parseCid(cid).code, isRoot: !isWrapped }, hasExpired }
   }
 }

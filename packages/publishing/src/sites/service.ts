@@ -1,4 +1,4 @@
-import { isHolding, versionsOf } from '@cluster/accounts'
+import { isUnreleased, versionsOf } from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
@@ -141,7 +141,7 @@ export class SiteService {
   /** Any version may be served, once the newer ones are gone. Those of a site are public already. */
   async #checkVersions(account: string, { name, allowsHidden }: WantedSite, options: AbortOptions): Promise<void> {
     if ((await this.#list(account, options)).some((site) => site.name === name)) return
-    for (const version of versionsOf(this.#accounts.tables, account, name).filter(isHolding))
+    for (const version of versionsOf(this.#accounts.tables, account, name).filter(isUnreleased))
       await assertPublishable(this.#deps, version, { ...options, account, allowsHidden })
   }
 

@@ -1,6 +1,6 @@
 /** Lists the content that is published by its CID. */
 
-import { isHolding, isReadable, scanAccounts, scanRequests } from '@cluster/accounts'
+import { isReadable, isUnreleased, scanAccounts, scanRequests } from '@cluster/accounts'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
@@ -42,7 +42,7 @@ async function* readableRequests({ accounts }: ShareSources, account: string, { 
     cid === undefined
       ? scanRequests(accounts.rows, account, options)
       : [await requestsFor(accounts.rows, [account], [cid], options)]
-  for await (const chunk of chunks) yield* chunk.filter((request) => isHolding(request) && isReadable(request))
+  for await (const chunk of chunks) yield* chunk.filter((request) => isUnreleased(request) && isReadable(request))
 }
 
 /** One share for each owner and CID, by account and name. Without `account`, those of all accounts. */

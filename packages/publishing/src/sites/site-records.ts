@@ -1,6 +1,6 @@
 /** What the record of a site holds, and which version it serves. */
 
-import { isHolding, type StoredRequest, type Tables } from '@cluster/accounts'
+import { isUnreleased, type StoredRequest, type Tables } from '@cluster/accounts'
 import { type CidText, millisOf, pinMarks, type Site, type SiteAddress } from '@cluster/interface'
 import type { Accounts } from '../accounts.ts'
 import type { Entry, GatewayRecord } from '../records.ts'
@@ -65,7 +65,7 @@ export function currentBinding(accounts: Accounts, record: GatewayRecord | undef
 }
 
 const isReplicated = (version: StoredRequest): boolean =>
-  isHolding(version) && (version.status === 'pinned' || version.isSizeFinal === true)
+  isUnreleased(version) && (version.status === 'pinned' || version.isSizeFinal === true)
 const isLost = ({ isRestored, status }: StoredRequest): boolean => isRestored === true && status === 'failed'
 
 /**
