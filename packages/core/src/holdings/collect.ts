@@ -99,12 +99,13 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
     throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'PinTracker.ReplicaReport' })
   report.kind = 'go'
   const filter = isVerified ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS
-  if (isVerified) report.pinned = new CidSet()
+  const pinned = isVerified ? new CidSet() : undefined
+  report.hasPinned = pinned && (({ cid }) => pinned.has(cid))
   for await (const infos of untilAborted(remote.statusAll(peer, filter, { signal: idle.signal }), idle.signal)) {
     idle.restart()
     for (const info of infos) {
       const state = stateOfStatus(info)
-      if (state === 'pinned') report.pinned?.add(info.cid)
+      if (state === 'pinned') pinned?.add(info.cid)
       else report.add(info.cid, state === 'failed' || cannotStore(state) ? state : 'unchecked')
     }
   }

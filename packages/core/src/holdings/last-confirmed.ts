@@ -59,8 +59,7 @@ export class LastConfirmed {
   record(reports: ReadonlyMap<PeerId, Report>, at: number, offline: readonly PeerId[]): void {
     for (const peer of this.#confirmations.keys())
       if (!reports.has(peer) && !offline.includes(peer)) this.#confirmations.delete(peer)
-    for (const [peer, report] of reports)
-      if (report.confirms && !report.isBehind) this.#confirmations.set(peer, { at, report })
+    for (const [peer, report] of reports) if (report.isComplete) this.#confirmations.set(peer, { at, report })
     this.#save([...this.#confirmations].filter(([peer]) => !reports.get(peer)?.confirms))
   }
 

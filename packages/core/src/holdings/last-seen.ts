@@ -52,7 +52,7 @@ export class LastSeen {
     for (const [peer, report] of reports) {
       const isSinceJoining = this.#earlier?.has(peer) === false && !this.#sightings.has(peer)
       if (report.isReachable || !this.#sightings.has(peer))
-        this.#sightings.set(peer, { at, report: report.confirms && !report.isBehind ? report : undefined })
+        this.#sightings.set(peer, { at, report: report.isComplete ? report : undefined })
       if (!report.isReachable && !this.#outages.has(peer))
         this.#outages.set(peer, { since: at, created: new CidSet(), removed: new CidSet(), isSinceJoining })
     }

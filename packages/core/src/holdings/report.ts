@@ -42,10 +42,10 @@ export class Report {
   /** Another member that uses the same IPFS node as this one. The node's replicas count only for that other member. */
   sharesWith: PeerId | undefined
   /**
-   * The pins that the member explicitly listed as pinned. Only set if verification was requested and the member is a
-   * Go peer.
+   * Set if the member may not know all of its pins, so that its silence about one proves nothing. Says which it is
+   * known to have pinned.
    */
-  pinned: CidSet | undefined
+  hasPinned: ((pin: Pin) => boolean) | undefined
   /** The number of pins that the member's tracker has yet to attempt. */
   unchecked = 0
   readonly #listedMax: number
@@ -75,8 +75,13 @@ export class Report {
     return !this.isUntrusted && !this.isRefused
   }
 
+  /** Whether the member has each of its pins that this report does not list. */
+  get isComplete(): boolean {
+    return this.confirms && !this.isBehind
+  }
+
   get isInSync(): boolean {
-    return this.confirms && !this.isBehind && this.#listed.size === 0
+    return this.isComplete && this.#listed.size === 0
   }
 
   /**
@@ -84,7 +89,7 @@ export class Report {
    * entries, in any order.
    */
   get fingerprint(): string {
-    return `${this.peer} ${this.confirms} ${this.kind} ${this.#checksum}`
+    return `${this.peer} ${this.confirms} ${this.isBehind} ${this.kind} ${this.#checksum}`
   }
 
   /**
@@ -117,7 +122,7 @@ export class Report {
     const deviation = this.deviationOf(pin.cid)
     if (deviation !== undefined) return deviation
     if (!isAllocatedTo(pin, this.peer)) return 'absent'
-    return this.pinned === undefined || this.pinned.has(pin.cid) ? 'pinned' : 'unchecked'
+    return this.hasPinned?.(pin) === false ? 'unchecked' : 'pinned'
   }
 }
 

@@ -233,9 +233,11 @@ export class Holdings {
       this.#remember(reports)
       const offline = (policy.watchesOtherPeers && policy.sync.offlinePeers?.()) || []
       this.lastConfirmed.record(reports, startedAt, offline)
-      const peers = new Set(all.flatMap(({ peer, confirms }) => (confirms && !departing.includes(peer) ? [peer] : [])))
+      const peers = new Set(
+        all.filter(({ peer, isComplete }) => isComplete && !departing.includes(peer)).map(({ peer }) => peer),
+      )
       const isLeftAlone = offline.length > 0 && all.filter(({ isReliedOn }) => isReliedOn).length < 2
-      const doAllConfirm = !isLeftAlone && all.every(({ confirms, isReliedOn }) => confirms || !isReliedOn)
+      const doAllConfirm = !isLeftAlone && all.every(({ isComplete, isReliedOn }) => isComplete || !isReliedOn)
       const healthy = { peers, doAllConfirm, domains: domainsOf(this.#deps) }
       return new Survey(
         this.#surveyDeps,
@@ -314,6 +316,7 @@ export class Holdings {
       wasUnreachable: !isVerified && last?.isReachable === false,
       ...(signal && { signal }),
     })
+    if (report.isBehind) report.hasPinned = (pin) => this.lastConfirmed.held(peer, pin)
     return report
   }
 

@@ -103,7 +103,7 @@ export class Survey implements Disposable {
     const reports = new Map(this.reports).set(report.peer, report)
     const before = this.#result.healthy
     const others = new Set([...before.peers].filter((peer) => peer !== report.peer))
-    const healthy = report.confirms ? before : { ...before, peers: others, doAllConfirm: false }
+    const healthy = report.isComplete ? before : { ...before, peers: others, doAllConfirm: false }
     const result = { ...this.#result, reports, healthy, asksOnly: report.peer, release: () => {} }
     return new Survey(this.#deps, result, this.#options)
   }

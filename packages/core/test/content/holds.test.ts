@@ -66,6 +66,14 @@ describe.each(['manual', 'full', 'forced'] as const)('a %s collection', (kind) =
     expect(await collect()).toEqual({ isPinned: false, kept: unlessForced })
   })
 
+  it('keeps the blocks of a pin that its peer has not learned of, unless it is forced', async () => {
+    await start()
+    await world.clock.advance(30_000)
+    world.lagging.set(B, [])
+    await pinOn(B)
+    expect(await collect()).toEqual({ isPinned: false, kept: unlessForced })
+  })
+
   it('leaves the pin of a replica that its new peer has not confirmed', async () => {
     await start()
     await pinOn(A)
