@@ -75,13 +75,13 @@ export class CopyGate {
   }
 
   /** Whether a copy has had to wait in this pass. */
-  get isHolding(): boolean {
+  get hasDeferred(): boolean {
     return this.#heldBy !== undefined
   }
 
   /** Whether another pass is due soon, to start or to complete a move. */
   get isBusy(): boolean {
-    const isWaiting = this.isHolding && this.#heldBy !== 'pause'
+    const isWaiting = this.hasDeferred && this.#heldBy !== 'pause'
     return isWaiting || [...this.#windows.values()].some(({ bytes }) => bytes > 0)
   }
 
@@ -111,7 +111,7 @@ export class CopyGate {
     const perMs = (throttleOf(this.#deps).limit ?? 0) / movers / 1_000
     const elapsedMs = Math.min(now - this.#refreshedAt, Number.MAX_SAFE_INTEGER)
     // Passes over a large pinset are far apart, and each may use the time since the last one.
-    const burstMs = this.isHolding && this.#heldBy !== 'pause' ? Math.max(elapsedMs, BURST_MS) : BURST_MS
+    const burstMs = this.hasDeferred && this.#heldBy !== 'pause' ? Math.max(elapsedMs, BURST_MS) : BURST_MS
     this.#credit = perMs === 0 ? 0 : Math.min(this.#credit + perMs * elapsedMs, perMs * burstMs)
     this.#refreshedAt = now
     this.#heldBy = undefined

@@ -142,7 +142,7 @@ export class Reconciler {
     const reconcile = async (move: Move) =>
       gate.isOpen(copyOf(move)) && reconcilePin(this.#deps, planner, move.observed, { ...options, gate })
     let written = 0
-    const hasBacklog = () => gate.isHolding || moves.length >= MOVES_PER_PASS
+    const hasBacklog = () => gate.hasDeferred || moves.length >= MOVES_PER_PASS
     // A trickle of copies must not keep this peer planning, so that takes a second's worth of writes.
     const isEager = () => hasBacklog() && written >= MOVES_PER_SECOND
     // The moves of a batch reach the gate in any order, so a batch must not mix urgencies.
