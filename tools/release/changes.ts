@@ -24,6 +24,7 @@ const GROUPS: readonly (readonly [title: string, packages: readonly string[]])[]
     [
       'service',
       'core',
+      'account-service',
       'publishing',
       'replica',
       'peer-kit',
