@@ -37,7 +37,7 @@ export interface OverwriterDeps {
 }
 
 /**
- * Overwrites corrupt blocks in place (docs/internals/content.md#how-a-block-is-replaced-in-kubo). Deleting them first with
+ * Overwrites corrupt blocks in place (docs/internals/integrity.md#repairs). Deleting them first with
  * `block/rm` is not an option. That command walks every pin, and no content can be added or pinned meanwhile. It also
  * hangs on unavailable blocks during that walk, and cannot be cancelled while it waits for its lock.
  *

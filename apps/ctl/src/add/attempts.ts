@@ -1,4 +1,4 @@
-/** Repeats an upload that has left out a block which the cluster then lacked (docs/internals/content.md#backups). */
+/** Repeats an upload that has left out a block which the cluster then lacked (docs/internals/save.md). */
 
 import type { ErrorCode } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'

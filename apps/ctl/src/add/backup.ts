@@ -1,4 +1,4 @@
-/** Uploads local files as a version, at the cost of their changes (docs/internals/content.md#backups). */
+/** Uploads local files as a version, at the cost of their changes (docs/internals/save.md). */
 
 import { relative, resolve } from 'node:path'
 import {

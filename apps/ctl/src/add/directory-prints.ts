@@ -1,4 +1,4 @@
-/** Recognizes the directories in which nothing has changed, at any depth (docs/internals/content.md#backups). */
+/** Recognizes the directories in which nothing has changed, at any depth (docs/internals/save.md). */
 
 import { createHash, type Hash } from 'node:crypto'
 import type { BigIntStats } from 'node:fs'

@@ -1,4 +1,4 @@
-/** Recognizes what lies in a saved folder, but is no user's data (docs/internals/content.md#what-a-backup-leaves-out). */
+/** Recognizes what lies in a saved folder, but is no user's data (docs/reference/ctl.md#what-a-backup-leaves-out). */
 
 import { existsSync, lstatSync, readdirSync, statfsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'

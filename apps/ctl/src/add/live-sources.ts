@@ -1,4 +1,4 @@
-/** Reads folders that are in use, for a backup (docs/internals/content.md#backups). */
+/** Reads folders that are in use, for a backup (docs/internals/save.md). */
 
 import { accessSync, closeSync, constants, existsSync, openSync, realpathSync } from 'node:fs'
 import { join, relative, resolve, sep } from 'node:path'

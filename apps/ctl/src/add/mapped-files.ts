@@ -1,4 +1,4 @@
-/** Finds the files that can change without a change of their times (docs/internals/content.md#files-written-through-mmap). */
+/** Finds the files that can change without a change of their times (docs/internals/save.md#files-written-through-mmap). */
 
 import { closeSync, constants, fdatasyncSync, openSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { type Entry, nativePath } from '../walk.ts'

@@ -1,4 +1,4 @@
-/** Adds the side files to an upload (docs/internals/content.md#owners-and-hard-links). */
+/** Adds the side files to an upload (docs/internals/save.md#owners-and-hard-links). */
 
 import { posix } from 'node:path'
 import type { AddSource, DagLink } from '@cluster/interface'

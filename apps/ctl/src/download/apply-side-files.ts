@@ -1,4 +1,4 @@
-// Gives the entries of a stage their owners and hard links (docs/internals/content.md#owners-and-hard-links).
+// Gives the entries of a stage their owners and hard links (docs/internals/save.md#owners-and-hard-links).
 import { createHash } from 'node:crypto'
 import {
   closeSync,

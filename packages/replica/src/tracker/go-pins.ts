@@ -8,7 +8,8 @@ export type GoConfig = Pick<TrackerConfig, 'keepsUnnamedPins' | 'goStoppedAt'>
 
 /**
  * Whether a pin comes from Go's pinset. Go does not name its IPFS pins, so an unnamed IPFS pin of this CID is the
- * cluster's (docs/internals/content.md#the-pins-of-go-peers). The answer depends only on the pin, not on when or how it arrives.
+ * cluster's (docs/reference/go-migration.md#the-pins-of-go-peers). The answer depends only on the pin, not on when
+ * or how it arrives.
  */
 export const isGoPin = (pin: Pin, { keepsUnnamedPins, goStoppedAt }: GoConfig): boolean =>
   !keepsUnnamedPins && (isAdopted(pin) || (goStoppedAt !== undefined && millisOf(pin.timestamp ?? 0n) <= goStoppedAt))

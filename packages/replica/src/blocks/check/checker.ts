@@ -58,7 +58,7 @@ const REPLACING_MAX = 32
 
 /**
  * Reads this peer's replicas from disk, for scrubs, `verify`, handovers and quotas. It has the tracker repair a
- * replica only if it has seen a bad block in it. See docs/internals/content.md#integrity-checks.
+ * replica only if it has seen a bad block in it. See docs/internals/integrity.md.
  */
 export class ReplicaChecker {
   readonly #deps: CheckerDeps

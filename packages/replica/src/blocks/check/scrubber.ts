@@ -16,7 +16,7 @@ const BAD_BLOCKS_MAX = 10_000
 /**
  * Chooses the pins to check in the background, so that lost blocks are found while other peers still have them. A
  * sample reads one path in a few pins, a quick check one path in all pins, and a scrub every block. See
- * docs/internals/content.md#scrubbing.
+ * docs/internals/integrity.md#scrubbing.
  */
 export class Scrubber {
   readonly #deps: ScrubberDeps
