@@ -54,7 +54,11 @@ export function obstacleOf(
     return outageOf(survey.reports, peer) ?? (own ? { ...own, cause: `${peer} ${own.cause}` } : [])
   })
   if (obstacles.length === 0 || peers.length - obstacles.length >= needed) return undefined
-  return allOf([!hasSource && { cause: 'no peer has a confirmed replica', fix: NO_SOURCE }, ...obstacles])
+  if (hasSource) return allOf(obstacles)
+  // The content is probably safe on a holder that is down, so nobody should be told to unpin it.
+  const outage = allOf(observed.pin.allocations.map((peer) => outageOf(survey.reports, peer)))
+  if (outage !== undefined) return { ...outage, cause: `no peer has a confirmed replica; ${outage.cause}` }
+  return allOf([{ cause: 'no peer has a confirmed replica', fix: NO_SOURCE }, ...obstacles])
 }
 
 /** Probes the links among the other voters, which may depend on `peer` for as long as it is up. */
