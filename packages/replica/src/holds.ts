@@ -28,6 +28,10 @@ export interface Hold {
   readonly reason: HoldReason
   /** When it ends, in Unix milliseconds. Undefined if an event ends it, such as a confirmation by another peer. */
   readonly until?: number | undefined
+  /** For removed content: the operations that can be undone. Purging all of them ends the hold. */
+  readonly operations?: readonly string[] | undefined
+  /** The root is that of sharded content, so the blocks are under the IPFS pins of its shards. */
+  readonly isSharded?: boolean
   /** For a handover: how many other replicas are confirmed, and how many must be. */
   readonly cover?: { readonly held: number; readonly needed: number }
   /**

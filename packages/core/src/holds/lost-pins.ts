@@ -21,6 +21,7 @@ export function lostPins({ history, ledger, orphans, ipfs }: LostPinsDeps): Hold
     depth: period?.maxDepth ?? -1,
     reason: 'lost-pin',
     until: period?.until || undefined,
+    operations: period?.operations,
   })
   // In any other node, an orphan without a pin is one that the operator has removed.
   const ownOrphans = () => (ipfs.isPrivate() ? orphans : undefined)

@@ -261,6 +261,20 @@ describe('the grace period', () => {
     expect(inIpfs(peers)).toEqual(needed)
   })
 
+  it.each(['whole', 'sharded'])('of %s content ends alone if the advice of explain is followed', async (kind) => {
+    const peers = await Peers.start(1)
+    await pin(peers, b)
+    const cid = kind === 'whole' ? await pin(peers, a).then(() => a) : await addSharded(peers, 6)
+    const holds = async () => (await peers.run(peers.at(0).cluster.explain(cid))).peers[0]?.holds
+    expect(await holds()).toBeUndefined()
+    await removeInBulk(peers, [b])
+    await removeInBulk(peers, [cid])
+    const [, operation = ''] = /--purge --operation (\w+)/.exec((await holds())?.[0]?.fix ?? '') ?? []
+    await peers.run(peers.at(0).cluster.purge({ operation }))
+    await peers.pass(5_000)
+    expect(inIpfs(peers)).toEqual([b])
+  })
+
   it('covers content that IPFS had not pinned yet', async () => {
     const peers = await Peers.start(1)
     peers.ipfs(0).away = true

@@ -103,7 +103,8 @@ export class GraceRules {
   holdOf(root: CidText): Hold | undefined {
     const period = this.#deps.periods.getPinned(root)
     if (period === undefined && this.#deps.meta.gap === undefined) return undefined
-    return { root, depth: period?.maxDepth ?? -1, reason: 'undo', until: period?.until || undefined }
+    const { maxDepth: depth = -1, until, operations, type } = period ?? {}
+    return { root, depth, reason: 'undo', until: until || undefined, operations, isSharded: type === PinType.meta }
   }
 
   /** Returns the former pin of a CID in its grace period, with only the fields that IPFS needs. */
