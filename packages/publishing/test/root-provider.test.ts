@@ -16,7 +16,7 @@ const own = (cid: string, rest: Partial<Pin> = {}): Pin => ({ ...pinOf(cid), all
 
 async function started(initial: readonly Pin[] = [], blocks: Record<string, Uint8Array | undefined> = {}) {
   const pins = new Map(initial.map((pin) => [pin.cid, pin]))
-  const node = { isOnline: true, attempts: 0, missing: new Set<string>(), announced: [] as string[] }
+  const node = { isOnline: true, isBroken: false, attempts: 0, missing: new Set<string>(), announced: [] as string[] }
   const [clock, logger] = [new VirtualClock(), new MemoryLogger()]
   const workers = new Workers({ clock, logger }).group()
   const provider = new RootProvider({
@@ -36,7 +36,7 @@ async function started(initial: readonly Pin[] = [], blocks: Record<string, Uint
         node.announced.push(cid)
       },
     },
-    isTakenDown: async () => false,
+    isTakenDown: async () => node.isBroken && Promise.reject(new Error('input/output error')),
     readBlock: async (_, cid) => (cid in blocks ? blocks[cid] : Buffer.from('content')),
     clock,
     logger,
@@ -49,7 +49,7 @@ async function started(initial: readonly Pin[] = [], blocks: Record<string, Uint
     provider.apply([{ type: 'pin', index: 1, pin }])
     return clock.advance(0)
   }
-  return { provider, pins, node, clock, logger, commit }
+  return { provider, pins, node, clock, logger, workers, commit }
 }
 
 it('announces a root once it is held, renews it, and stops after an unpin', async () => {
@@ -102,16 +102,28 @@ it('announces sharded content, and an upload that has become a version', async (
 })
 
 it('backs off and warns once during an outage, and then announces what is still pinned', async () => {
-  const { pins, node, clock, logger, commit } = await started()
+  const { pins, node, clock, logger, workers, commit } = await started()
   node.isOnline = false
   for (const cid of ['a', 'b']) await commit(own(cid))
   await clock.advance(3_600_000)
   expect(node.attempts).toBeLessThan(30)
   expect(logger.lines).toHaveLength(1)
+  expect(workers.failures).toEqual([])
   pins.delete('a')
   node.isOnline = true
   await clock.advance(600_000)
   expect(node.announced).toEqual(['b'])
+})
+
+it('reports any other error as a failure of its worker, until a root is announced', async () => {
+  const { node, clock, workers, commit } = await started()
+  node.isBroken = true
+  await commit(own('a'))
+  await clock.advance(60_000)
+  expect(workers.failures).toMatchObject([{ name: 'announcing pins', runs: 3, lastError: 'input/output error' }])
+  node.isBroken = false
+  await clock.advance(60_000)
+  expect([node.announced, workers.failures]).toEqual([['a'], []])
 })
 
 it('renews a limited number of roots, and says so', async () => {

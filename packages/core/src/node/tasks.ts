@@ -64,7 +64,7 @@ export class Tasks implements Startable {
       timed('recovering pins', 'pinRecoverIntervalMs', (signal) => drain(tracker.recoverAll({ signal }))),
       timed('expiring pins', 'stateSyncIntervalMs', (signal) => pins.expire(signal)),
     ]
-    this.#parts = [deps.peerNames, holdings.reporter, monitoring.announcer, deps.reclaimer, deps.capacity]
+    this.#parts = [deps.peerNames, holdings.reporter, monitoring.announcer, deps.reclaimer]
     this.#listen()
   }
 
@@ -76,9 +76,10 @@ export class Tasks implements Startable {
   }
 
   async stop(): Promise<void> {
-    const { workers, checker, blockStore, links, steadyClock } = this.#deps
+    const { workers, capacity, checker, blockStore, links, steadyClock } = this.#deps
     // All stop at once, since a worker may be waiting for a part.
-    await Promise.all([workers, ...this.#parts, checker, blockStore, links, this.#health].map((part) => part.stop()))
+    const parts = [workers, ...this.#parts, capacity, checker, blockStore, links, this.#health]
+    await Promise.all(parts.map((part) => part.stop()))
     await steadyClock.stop()
   }
 

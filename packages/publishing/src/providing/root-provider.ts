@@ -36,6 +36,9 @@ export interface RootProviderDeps {
   readonly logger: Logger
 }
 
+/** No DHT node took a record. That is normal on a machine that is offline, so it is no failure of the worker. */
+class NotAccepted extends Error {}
+
 /**
  * Announces the roots of this peer's pins on the IPFS network (docs/reference/ipfs-network.md#announcing). The queues
  * hold only candidates: each is checked against the pinset when its turn comes, so an unpin needs no bookkeeping.
@@ -55,7 +58,7 @@ export class RootProvider {
     const add = (name: string, run: (signal: AbortSignal) => Promise<void>) =>
       deps.workers.add({ name, intervalMs: RENEW_MS, run })
     this.#rounds = add('listing the pins to announce', (signal) => this.#beginRound(signal))
-    this.#sender = add('announcing pins', (signal) => this.#drain(signal))
+    this.#sender = add('announcing pins', (signal) => this.#sendBatch(signal))
   }
 
   /** A change can make content that is already stored announceable, as when an upload becomes a version. */
@@ -93,25 +96,29 @@ export class RootProvider {
     this.#sender.trigger()
   }
 
-  async #drain(signal: AbortSignal): Promise<undefined> {
+  async #sendBatch(signal: AbortSignal): Promise<undefined> {
     const { clock, logger } = this.#deps
-    for (let batch = this.#nextBatch(); batch.size > 0; batch = this.#nextBatch()) {
-      const errors: unknown[] = []
-      const attempts = [...batch].map(([cid, queue]) =>
-        this.#announce(cid, signal).catch((err: unknown) => {
-          errors.push(err)
-          addBounded(queue, cid)
-          return false
-        }),
-      )
-      const hasSucceeded = (await Promise.all(attempts)).includes(true)
-      signal.throwIfAborted()
-      if (hasSucceeded) this.#failures = 0
-      if (hasSucceeded || errors.length === 0) continue
-      if (this.#failures === 0)
-        logger.warn('cannot announce pins on the IPFS network, and will keep trying', { why: errorText(errors[0]) })
-      await pause(clock, Math.min(RETRY_MIN_MS * 2 ** this.#failures++, RETRY_MAX_MS), signal)
-    }
+    const batch = this.#nextBatch()
+    if (batch.size === 0) return
+    const errors: unknown[] = []
+    const attempts = [...batch].map(([cid, queue]) =>
+      this.#announce(cid, signal).catch((err: unknown) => {
+        errors.push(err)
+        addBounded(queue, cid)
+        return false
+      }),
+    )
+    const hasSucceeded = (await Promise.all(attempts)).includes(true)
+    signal.throwIfAborted()
+    this.#sender.trigger()
+    if (hasSucceeded) this.#failures = 0
+    if (hasSucceeded || errors.length === 0) return
+    const fault = errors.find((err) => !(err instanceof NotAccepted))
+    if (fault === undefined && this.#failures === 0)
+      logger.warn('cannot announce pins on the IPFS network, and will keep trying', { why: errorText(errors[0]) })
+    // A pause within the run, because each new pin triggers the next one.
+    await pause(clock, Math.min(RETRY_MIN_MS * 2 ** this.#failures++, RETRY_MAX_MS), signal)
+    if (fault !== undefined) throw fault
   }
 
   /** Takes from both queues in turn, so that neither starves the other. Returns each CID with its queue. */
@@ -133,7 +140,7 @@ export class RootProvider {
     if (pin.type !== PinType.meta && (await ipfs.pinLsCid(pin, { signal })) === IpfsPinStatus.unpinned) return false
     // Unreadable content waits for the next round, because retrying it would hold up the other roots.
     if (await mayBeBackup(cid, (block) => readBlock(pin, block, signal).catch(() => undefined))) return false
-    await ipfs.provide(cid, { signal })
+    await ipfs.provide(cid, { signal }).catch((err: unknown) => Promise.reject(new NotAccepted(errorText(err))))
     addBounded(this.#announced, cid)
     return true
   }

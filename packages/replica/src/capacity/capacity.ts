@@ -1,4 +1,4 @@
-import type { AbortOptions, CidText, Monitor, PeerId, Pin, Random, Startable, StateChange } from '@cluster/interface'
+import type { AbortOptions, CidText, Monitor, PeerId, Pin, Random, StateChange } from '@cluster/interface'
 import type { GuardedIpfs, IpfsPort, IpfsRemoval } from '@cluster/peer-kit/ipfs'
 import { Garbage } from './garbage.ts'
 import { MemberSpace } from './member-space.ts'
@@ -26,7 +26,7 @@ export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers
 }
 
 /** Tracks the sizes of pins and the free space of each member (docs/internals/capacity.md). */
-export class Capacity implements Startable {
+export class Capacity {
   readonly ipfs: GuardedIpfs & IpfsRemoval
   readonly sizes: SizeService
   readonly members: MemberSpace
@@ -48,6 +48,7 @@ export class Capacity implements Startable {
       store: deps.sizes ?? new MemorySizeStore(),
       remote: deps.remote,
       isBusy: deps.isBusy,
+      workers: deps.workers,
       isInGracePeriod: deps.isInGracePeriod,
       livePeers: () => metrics('ping').map(({ peer }) => peer),
       clock,
@@ -91,10 +92,6 @@ export class Capacity implements Startable {
   /** The bytes that IPFS may still store, recently measured. Zero or negative if it is full, infinite if unknown. */
   room(options: AbortOptions): Promise<number> {
     return this.#gauge.recent(options)
-  }
-
-  start(): Promise<void> {
-    return this.sizes.start()
   }
 
   async stop(): Promise<void> {

@@ -1,15 +1,6 @@
-import type {
-  AbortOptions,
-  CidText,
-  Clock,
-  Logger,
-  PeerId,
-  Pin,
-  Startable,
-  StateReader,
-  Timer,
-} from '@cluster/interface'
+import type { AbortOptions, CidText, Clock, PeerId, Pin, StateReader } from '@cluster/interface'
 import { isSizedByRoot, pinnedHere } from '@cluster/peer-kit'
+import type { Loop, Workers } from '@cluster/runtime'
 import { type PinSizes, sizedDepth } from './pin-sizes.ts'
 import type { SizeSources } from './size-sources.ts'
 
@@ -41,8 +32,8 @@ export interface SizeLearnerDeps {
   peersFor: (pin: Pin) => readonly PeerId[]
   /** Whether the tracker is still working on a CID. */
   isBusy: (cid: CidText) => boolean
+  workers: Workers
   clock: Clock
-  logger: Logger
 }
 
 interface Wanted {
@@ -52,35 +43,31 @@ interface Wanted {
 }
 
 /** Looks up pin sizes in the background at a limited rate, from the local replica or else from other peers. */
-export class SizeLearner implements Startable {
+export class SizeLearner {
   readonly #deps: SizeLearnerDeps
   readonly #wanted = new Map<CidText, Wanted>()
-  readonly #control = new AbortController()
-  #timer: Timer | undefined
-  #timerDueAt = Number.POSITIVE_INFINITY
-  #round: Promise<void> | undefined
+  readonly #loop: Loop
+  /** When the next round is due, in monotonic milliseconds. Until the end of a round, nothing can bring it forward. */
+  #roundAt = Number.NEGATIVE_INFINITY
   /**
    * True while this peer is reading all blocks of a pin to compute its size. That can take hours, so it is done for one
    * pin at a time, and other size lookups continue meanwhile.
    */
   #isWalking = false
-  #isStarted = false
   #changes = 0
   #roundMs = ROUND_MS
 
   constructor(deps: SizeLearnerDeps) {
     this.#deps = deps
+    this.#loop = deps.workers.add({
+      name: 'looking up the sizes of pins',
+      intervalMs: () => this.#rest(),
+      run: (signal) => this.#runRound(signal),
+    })
   }
 
-  async start(): Promise<void> {
-    this.#isStarted = true
-    this.#schedule()
-  }
-
-  async stop(): Promise<void> {
-    this.#control.abort()
-    this.#timer?.cancel()
-    await this.#round
+  stop(): Promise<void> {
+    return this.#loop.stop()
   }
 
   /** Queues a pin that has just been written or pinned. If the queue is full, the oldest entries are evicted. */
@@ -108,30 +95,27 @@ export class SizeLearner implements Startable {
   }
 
   #schedule(dueAt = 0): void {
-    if (!this.#isStarted || this.#control.signal.aborted || this.#round !== undefined || this.#wanted.size === 0) return
-    const { clock, logger } = this.#deps
-    const now = clock.monotonic()
+    const now = this.#deps.clock.monotonic()
     const at = Math.max(dueAt, now + this.#roundMs)
-    if (at >= this.#timerDueAt) return
-    this.#timer?.cancel()
-    this.#timerDueAt = at
-    this.#timer = clock.schedule(at - now, () => {
-      this.#timerDueAt = Number.POSITIVE_INFINITY
-      this.#roundMs = this.#changes > BULK_CHANGES ? BULK_ROUND_MS : ROUND_MS
-      this.#changes = 0
-      this.#round = this.#runRound()
-        .catch((err: unknown) => logger.debug('cannot look up pin sizes', { err }))
-        .finally(() => {
-          this.#round = undefined
-          if (this.#wanted.size === 0) this.#roundMs = ROUND_MS
-          this.#schedule(Math.min(...[...this.#wanted.values()].map((wanted) => wanted.dueAt)))
-        })
-    })
+    if (at >= this.#roundAt) return
+    this.#roundAt = at
+    this.#loop.runIn(at - now)
+  }
+
+  /** Returns the delay after a round, which is infinite while no lookup is due. */
+  #rest(): number {
+    const now = this.#deps.clock.monotonic()
+    if (this.#wanted.size === 0) this.#roundMs = ROUND_MS
+    this.#roundAt = Math.max(now + this.#roundMs, Math.min(...[...this.#wanted.values()].map(({ dueAt }) => dueAt)))
+    return this.#roundAt - now
   }
 
   /** Looks up a batch of queued sizes, newest first, since a user is most likely waiting for the newest pins. */
-  async #runRound(): Promise<void> {
+  async #runRound(signal: AbortSignal): Promise<void> {
     const { self, state, sizes, isBusy, clock } = this.#deps
+    this.#roundAt = Number.NEGATIVE_INFINITY
+    this.#roundMs = this.#changes > BULK_CHANGES ? BULK_ROUND_MS : ROUND_MS
+    this.#changes = 0
     const now = clock.monotonic()
     const due = [...this.#wanted].filter(([, { dueAt }]) => dueAt <= now).slice(-PINS_PER_ROUND)
     const pins: Pin[] = []
@@ -147,17 +131,17 @@ export class SizeLearner implements Startable {
       const wanted = this.#wanted.get(pin.cid)
       if (wanted === undefined || known[i] !== undefined) this.forget(pin.cid)
       else if (!pinnedHere(pin, self) || isBusy(pin.cid))
-        void this.#try(pin, wanted, (to) => this.#queryPeer(pin, wanted, to))
-      else if (reads++ < READS_PER_ROUND) lookups.push(this.#read(pin, wanted))
+        void this.#try(pin, wanted, signal, (to) => this.#queryPeer(pin, wanted, to))
+      else if (reads++ < READS_PER_ROUND) lookups.push(this.#read(pin, wanted, signal))
     }
     await Promise.all(lookups)
   }
 
-  async #read(pin: Pin, wanted: Wanted): Promise<void> {
+  async #read(pin: Pin, wanted: Wanted, signal: AbortSignal): Promise<void> {
     const { sources } = this.#deps
     const depth = sizedDepth(pin)
     if (isSizedByRoot(pin.cid, depth))
-      return this.#try(pin, wanted, (options) => sources.fromRoot(pin.cid, depth, options))
+      return this.#try(pin, wanted, signal, (options) => sources.fromRoot(pin.cid, depth, options))
     if (this.#isWalking) {
       wanted.dueAt = this.#deps.clock.monotonic() + 2 * ROUND_MS
       return
@@ -165,7 +149,7 @@ export class SizeLearner implements Startable {
     this.#isWalking = true
     // Mark all attempts as used, so that this lookup is not retried: reading every block of the replica is expensive.
     wanted.attempts = RETRY_MS.length
-    void this.#try(pin, wanted, (options) => sources.fromReplica(pin, options)).finally(() => {
+    void this.#try(pin, wanted, signal, (options) => sources.fromReplica(pin, options)).finally(() => {
       this.#isWalking = false
     })
   }
@@ -178,12 +162,17 @@ export class SizeLearner implements Startable {
   }
 
   /** Never rejects. */
-  async #try(pin: Pin, wanted: Wanted, find: (options: AbortOptions) => Promise<number | undefined>): Promise<void> {
+  async #try(
+    pin: Pin,
+    wanted: Wanted,
+    signal: AbortSignal,
+    find: (options: AbortOptions) => Promise<number | undefined>,
+  ): Promise<void> {
     const { sizes, clock } = this.#deps
     wanted.dueAt = Number.POSITIVE_INFINITY
     // `find` throws only when the learner stops. Each lookup gets its own signal, because Node warns when one signal
     // has many listeners.
-    const size = await find({ signal: AbortSignal.any([this.#control.signal]) }).catch(() => undefined)
+    const size = await find({ signal: AbortSignal.any([signal]) }).catch(() => undefined)
     const current = this.#wanted.get(pin.cid)
     if (size !== undefined && current !== undefined) sizes.record(pin, size)
     if (current !== wanted) return

@@ -7,7 +7,6 @@ import {
   type PeerId,
   type Pin,
   type SizedPin,
-  type Startable,
   type StateChange,
 } from '@cluster/interface'
 import { isDagPb, pinnedHere, sizeFromRoot } from '@cluster/peer-kit'
@@ -27,7 +26,9 @@ const QUERIED_PEERS_MAX = 3
 /** Maximum number of uploads whose sizes are kept until they are pinned. */
 const UPLOADS_MAX = 1_000
 
-export interface SizeServiceDeps extends SizeSourcesDeps, Pick<SizeLearnerDeps, 'self' | 'state' | 'isBusy'> {
+export interface SizeServiceDeps
+  extends SizeSourcesDeps,
+    Pick<SizeLearnerDeps, 'self' | 'state' | 'isBusy' | 'workers'> {
   store: SizeStore
   /** Whether IPFS still keeps the content of a removed pin, so that the removal can be undone. */
   isInGracePeriod?: ((cid: CidText) => boolean) | undefined
@@ -39,7 +40,7 @@ export interface SizeServiceDeps extends SizeSourcesDeps, Pick<SizeLearnerDeps, 
  * Provides the sizes of pins to the APIs, the allocator and other peers. When pins are listed, only cached sizes are
  * used, so a listing never waits for a lookup.
  */
-export class SizeService implements Startable {
+export class SizeService {
   readonly known: PinSizes
   readonly #deps: SizeServiceDeps
   readonly #sources: SizeSources
@@ -55,10 +56,6 @@ export class SizeService implements Startable {
     this.#sources = new SizeSources(deps)
     const peersFor = (pin: Pin) => this.#peersFor(pin)
     this.#learner = new SizeLearner({ ...deps, sizes: this.known, sources: this.#sources, peersFor })
-  }
-
-  start(): Promise<void> {
-    return this.#learner.start()
   }
 
   async stop(): Promise<void> {

@@ -118,7 +118,7 @@ function setup(
     logger: new MemoryLogger(),
     ...change(ipfs),
   }
-  const capacity = new Capacity({ ...deps, ipfs: completeFake(deps.ipfs) })
+  const capacity = new Capacity({ ...deps, workers: new Workers(deps).group(), ipfs: completeFake(deps.ipfs) })
   const content = { collectUnattended: () => deps.collect().then(() => []), isAnyCollectable: async () => false }
   const reclaimer = new Reclaimer({ ...deps, capacity, content, workers: new Workers(deps) })
   /** Resolves to the error, or to undefined if the pin succeeds. */

@@ -287,17 +287,16 @@ export class BlockStore {
   }
 
   async #catchUp(signal: AbortSignal): Promise<undefined> {
-    const { leases, policy, clock, logger } = this.#deps
+    const { leases, policy, clock } = this.#deps
     if (!leases.awaitsCatchUp) return
     const onCaughtUp = leases.beforeCatchUp()
     try {
       await unlessAborted(policy.catchUp({ signal }), signal)
       // Such a collection has caught up earlier, and may know nothing of the pins that would end these leases.
       if (!this.#deps.holds.isExclusive) await onCaughtUp()
-    } catch (err) {
-      logger.debug('leases stay until the pinset has caught up', { err })
+    } finally {
+      await pause(clock, CATCH_UP_PAUSE_MS, signal)
     }
-    await pause(clock, CATCH_UP_PAUSE_MS, signal)
   }
 
   #begin(terms: BeginUpload, kind: Pick<Lease, 'isShort'>): Lease {
