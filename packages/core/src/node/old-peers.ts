@@ -4,15 +4,18 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type AbortOptions, ClusterError, type DataFolder, isObject, type PeerId } from '@cluster/interface'
 import { type MemberReleases, RELEASES_FILE } from '@cluster/peer-kit/rpc'
+import type { RaftTransport, Request, Response } from '@cluster/raft'
 import { lacksMethod } from '@cluster/rpc'
 import { withMethods } from '@cluster/runtime'
 import type { PubSub } from '../membership/monitor/pubsub.ts'
 import type { ClusterNetwork } from './network.ts'
 
-type Releases = Pick<MemberReleases, 'ask' | 'isOld' | 'refuseIfOld' | 'askWhetherOld'>
+type Message = Request | Response
+type Releases = Pick<MemberReleases, 'ask' | 'current' | 'isOld' | 'mayVote' | 'refuseIfOld' | 'askWhetherOld'>
 
 /** Neither side of a join is a member of the other's cluster yet, so neither has been asked for its release. */
 const JOIN = 'Cluster.PeerAdd'
+const VOTES: ReadonlySet<Message['type']> = new Set(['pre-vote', 'vote', 'pre-vote-response', 'vote-response'])
 
 /** Makes an old peer look like one that is down. Calls to it and from it fail with OLD_RELEASE. */
 export function withoutOldPeers(network: ClusterNetwork, releases: Releases): ClusterNetwork {
@@ -47,20 +50,37 @@ export function withoutOldPeers(network: ClusterNetwork, releases: Releases): Cl
           return service.beforeCall?.(call)
         },
       }),
-    // It can neither lead nor elect a leader. `replicationGuard` keeps the log from it until it has answered.
-    raftTransport: withMethods(raftTransport, {
-      send(request) {
-        if (!releases.isOld(request.to)) raftTransport.send(request)
-      },
-      onRequest: (handle) =>
-        raftTransport.onRequest((request, payload) =>
-          releases.isOld(request.from) ? Promise.resolve(undefined) : handle(request, payload),
-        ),
-      onResponse: (listener) =>
-        raftTransport.onResponse((response) => {
-          if (!releases.isOld(response.from)) listener(response)
-        }),
-    }),
+    raftTransport: withoutOldVoters(raftTransport, releases),
+  })
+}
+
+/** An old peer can neither lead nor elect a leader. `replicationGuard` keeps the log from it until it has answered. */
+function withoutOldVoters(transport: RaftTransport, releases: Releases): RaftTransport {
+  let stops = 0
+  /** An election can be over before a peer that has just connected has told its release. */
+  const mustWait = ({ type, from }: Message) => VOTES.has(type) && releases.current(from) === undefined
+  const whenAsked = async <T>({ from }: Message, deliver: () => T | Promise<T>): Promise<T | undefined> => {
+    const before = stops
+    return (await releases.mayVote(from)) && stops === before ? deliver() : undefined
+  }
+  return withMethods(transport, {
+    send(request) {
+      if (!releases.isOld(request.to)) transport.send(request)
+    },
+    onRequest: (handle) =>
+      transport.onRequest((request, payload) => {
+        if (mustWait(request)) return whenAsked(request, () => handle(request, payload))
+        return releases.isOld(request.from) ? Promise.resolve(undefined) : handle(request, payload)
+      }),
+    onResponse: (listener) =>
+      transport.onResponse((response) => {
+        if (mustWait(response)) void whenAsked(response, () => listener(response))
+        else if (!releases.isOld(response.from)) listener(response)
+      }),
+    stop() {
+      stops++
+      return transport.stop()
+    },
   })
 }
 

@@ -1,4 +1,4 @@
-import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
+import { type AbortOptions, type Clock, ClusterError, type PeerId } from '@cluster/interface'
 import { MemberRecords, type MemberRecordsDeps, savedAnswers } from './member-records.ts'
 import { RELEASES, type Release } from './release.ts'
 import type { RemotePeers } from './remote-peers.ts'
@@ -10,10 +10,16 @@ export interface MemberReleasesDeps extends MemberRecordsDeps {
 /** Old releases do not write this file, so it shows that a peer has been upgraded. */
 export const RELEASES_FILE = 'peer-releases.json'
 
+/** For this long after a failed query, a peer's votes wait for no other, so that a failing RPC cannot cost the quorum. */
+const UNASKED_MS = 30_000
+
 const refusalOf = (peer: PeerId) => new ClusterError('OLD_RELEASE', { peers: [peer] })
 
 /** Records what each member runs (docs/internals/architecture.md#mixed-releases). */
 export class MemberReleases extends MemberRecords<Release> {
+  readonly #clock: Clock
+  readonly #unaskedUntil = new Map<PeerId, number>()
+
   constructor({ remote, ...deps }: MemberReleasesDeps) {
     super(deps, {
       subject: 'release',
@@ -26,6 +32,7 @@ export class MemberReleases extends MemberRecords<Release> {
       },
       askAbout: (other, peer, options) => remote.recordedRelease(other, peer, options),
     })
+    this.#clock = deps.clock
   }
 
   override async open(...[members, files]: Parameters<MemberRecords<Release>['open']>): Promise<void> {
@@ -41,6 +48,17 @@ export class MemberReleases extends MemberRecords<Release> {
   /** Whether a connected peer has answered as an old release. A mere record does not count: it may have been upgraded. */
   isOld(peer: PeerId): boolean {
     return this.recorded(peer) === 'old' && this.current(peer) === 'old'
+  }
+
+  /** Whether a peer may take part in an election. Asks one that has not answered since it connected. */
+  async mayVote(peer: PeerId): Promise<boolean> {
+    if (this.#clock.monotonic() < (this.#unaskedUntil.get(peer) ?? 0)) return !this.isOld(peer)
+    try {
+      return (await this.ask(peer)) !== 'old'
+    } catch {
+      this.#unaskedUntil.set(peer, this.#clock.monotonic() + UNASKED_MS)
+      return true
+    }
   }
 
   /** Throws OLD_RELEASE. Makes no call. */
