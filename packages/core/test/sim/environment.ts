@@ -81,7 +81,7 @@ export type Invariant =
    * On every peer and after every write, a CID is in the pinset exactly while a request or the administrator's pin
    * needs it, with the highest factors of those.
    */
-  | 'hold'
+  | 'claim'
   /**
    * An acknowledged request is stored, and an acknowledged removal is carried out. A request only ends by a command,
    * by its expiry, by exceeding the quota, or after its replacement or enough newer versions are `pinned`.

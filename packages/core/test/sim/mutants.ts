@@ -108,7 +108,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'unpins-requested': {
     bug: "an administrator's unpin removes a CID that accounts request",
-    violates: ['hold'],
+    violates: ['claim'],
     seed: 247,
     edits: [
       {

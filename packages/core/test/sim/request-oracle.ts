@@ -146,7 +146,7 @@ export class RequestOracle {
             .map((factor) => Math.max(...needs.map((need) => rank(need[factor]))))
             .join('..')
     const [has, needs] = [factorsOf(pin ? [pin] : []), factorsOf(own ? [own, ...requests] : requests)]
-    const violate = (text: string) => this.#world.violate('hold', `on ${host.name}, ${cid} ${text}`)
+    const violate = (text: string) => this.#world.violate('claim', `on ${host.name}, ${cid} ${text}`)
     if (has !== needs) violate(`is pinned with ${has}, but ${needs} is needed`)
     if (own && minimums.every(({ isRequested }) => isRequested)) violate("has become the administrator's pin")
     const accounts = new Set(requests.map(({ account }) => account))
