@@ -131,3 +131,55 @@ it('a rebalance says that its target has no room', async () => {
   await world.clock.advance(15_000)
   expect(seen.at(-1)?.stall).toEqual(stall(`${second} cannot accept it`, 'rebalance --stop'))
 })
+
+it('a removal that has begun says that the other voters lack a quorum', async () => {
+  await withPins()
+  slowDown(2)
+  const run = follow(JOBS.removal())
+  await world.clock.advance(3_000)
+  for (const index of [2, 3]) world.crash(index)
+  await world.clock.advance(15_000)
+  expect(run.seen.at(-1)?.stall).toEqual(stall('quorum', 'continues by itself'))
+  for (const index of [2, 3]) world.revive(index)
+  world.peer(2).ipfs.heal()
+  await world.clock.advance(90_000)
+  expect(run.isDone).toBe(true)
+})
+
+it('a removal says that its final check waits for an upload', async () => {
+  await withPins()
+  const content = new TransformStream<Uint8Array, Uint8Array>()
+  const writer = content.writable.getWriter()
+  void writer.write(new Uint8Array(MB))
+  const upload = Array.fromAsync(world.peer(1).cluster.add({ path: 'a', content: content.readable }))
+  await world.clock.advance(1_000)
+  const run = follow(JOBS.removal())
+  await world.clock.advance(20_000)
+  expect(run.seen.at(-1)?.stall).toEqual(stall('uploads to or through the peer must finish', 'stop adding content'))
+  void writer.close()
+  await world.run(upload)
+  await world.clock.advance(90_000)
+  expect(run.isDone).toBe(true)
+})
+
+describe.each(['drain', 'removal'] as const)('a %s', (name) => {
+  it('names the peer whose remaining replica is unreadable', async () => {
+    await start(2)
+    const [cid = ''] = await store(1, MB, [first, second], 1)
+    world.first.ipfs.lost.add(cid)
+    const { seen } = follow<Update>(JOBS[name]())
+    await world.clock.advance(60_000)
+    expect(seen.at(-1)?.stall).toEqual(stall(`${first} has a damaged replica`, 'pin explain'))
+  })
+
+  it('names the peer that it waits for while repairs are held', async () => {
+    await start(6)
+    await store(1, MB, [second, third])
+    for (const index of [2, 3, 4]) world.peer(index).ipfs.away = true
+    await world.clock.advance(400_000)
+    expect(world.first.cluster.alerts()).toContainEqual(expect.objectContaining({ name: 'repairs_held' }))
+    const run = follow<Update>(JOBS[name]())
+    await world.clock.advance(60_000)
+    expect(run.seen.at(-1)?.stall).toEqual(stall(`${third} confirms no replicas`, 'Start that peer'))
+  })
+})
