@@ -54,6 +54,16 @@ it('makes a wipe unsafe and a drain warn while no other peer has an orphan', asy
   expect((await wipe(0)).reasons).toEqual([])
 })
 
+it('holds the pin of an orphan through a forced collection, and says so', async () => {
+  const peers = await Peers.start(1)
+  await giveOrphan(peers, 0)
+  const { cluster } = peers.at(0)
+  await peers.all(cluster.recoverAll({}))
+  await peers.run(cluster.repoGc({ isForced: true }))
+  expect(peers.ipfs(0).pinned.has(cid)).toBe(true)
+  expect((await peers.run(cluster.explain(cid))).peers[0]?.holds).toMatchObject([{ reason: 'orphan' }])
+})
+
 it('keeps the blocks of an orphan whose pin an embedded node has lost, until it is pinned and unpinned', async () => {
   const peers = await Peers.start(1)
   await giveOrphan(peers, 0)
