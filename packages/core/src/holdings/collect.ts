@@ -35,6 +35,8 @@ export interface CollectDeps {
 export interface CollectOptions extends AbortOptions {
   readonly request: ReportRequest
   readonly wasUnreachable: boolean
+  /** Whether a Go peer lists all its pins. */
+  readonly listsGoPins: boolean
 }
 
 /** Requests a member's replica report and stores the result in `report`. A failure is stored in `report.error`. */
@@ -55,7 +57,7 @@ export async function collect(deps: CollectDeps, report: Report, asked: CollectO
 
 async function readReport({ replicaReport, adminStates, clock }: CollectDeps, report: Report, options: CollectOptions) {
   const { request, wasUnreachable } = options
-  using idle = idleTimeout(clock, options)
+  using idle = idleTimeout(clock, request.isVerified, options)
   using first = timeout(clock, wasUnreachable ? UNREACHABLE_TIMEOUT_MS : IDLE_TIMEOUT_MS, idle)
   const { signal } = first
   const stop = AbortSignal.any([signal, idle.signal])
@@ -83,14 +85,14 @@ async function readReport({ replicaReport, adminStates, clock }: CollectDeps, re
 /**
  * The fallback for a Go peer, which lacks `ReplicaReport`. Reads the statuses of the peer's unfinished pins, which
  * it serves from memory. Such a peer does not report its applied log index, so it may not know a new pin yet. With
- * `isVerified`, a replica therefore counts only if the peer explicitly lists the pin as pinned.
+ * `listsGoPins`, a replica therefore counts only if the peer explicitly lists the pin as pinned.
  */
 async function readStatuses({ remote, clock }: CollectDeps, report: Report, options: CollectOptions) {
   const { peer } = report
-  const { isVerified } = options.request
+  const { listsGoPins } = options
   report.isReachable = true
   report.kind = 'unknown'
-  using idle = idleTimeout(clock, options)
+  using idle = idleTimeout(clock, listsGoPins, options)
   using first = timeout(clock, IDLE_TIMEOUT_MS, idle)
   const { ipfs } = await unlessAborted(remote.id(peer, { signal: first.signal }), first.signal)
   if (ipfs.error !== '') throw new Error(IPFS_DOWN + ipfs.error)
@@ -98,8 +100,8 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
   if ((await unlessAborted(remote.releaseOf(peer, first), first.signal)) !== 'go')
     throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'PinTracker.ReplicaReport' })
   report.kind = 'go'
-  const filter = isVerified ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS
-  const pinned = isVerified ? new CidSet() : undefined
+  const filter = listsGoPins ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS
+  const pinned = listsGoPins ? new CidSet() : undefined
   report.hasPinned = pinned && (({ cid }) => pinned.has(cid))
   for await (const infos of untilAborted(remote.statusAll(peer, filter, { signal: idle.signal }), idle.signal)) {
     idle.restart()
@@ -115,5 +117,5 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
 const timeout = (clock: Clock, ms: number, { signal }: AbortOptions): Deadline =>
   new Deadline(clock, ms, { signal, expired: () => timedOutAfter(ms) })
 
-const idleTimeout = (clock: Clock, options: CollectOptions): Deadline =>
-  timeout(clock, options.request.isVerified ? VERIFY_TIMEOUT_MS : IDLE_TIMEOUT_MS, options)
+const idleTimeout = (clock: Clock, listsPins: boolean, options: AbortOptions): Deadline =>
+  timeout(clock, listsPins ? VERIFY_TIMEOUT_MS : IDLE_TIMEOUT_MS, options)

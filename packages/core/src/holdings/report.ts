@@ -77,7 +77,7 @@ export class Report {
 
   /** Whether the member has each of its pins that this report does not list. */
   get isComplete(): boolean {
-    return this.confirms && !this.isBehind
+    return this.confirms && this.hasPinned === undefined
   }
 
   get isInSync(): boolean {

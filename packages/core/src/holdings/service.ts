@@ -54,6 +54,8 @@ export interface HoldingsDeps extends DomainsDeps, Omit<VerdictDeps, keyof Domai
 export interface SurveyOptions extends ObserveOptions {
   /** Whether each member compares the whole pinset with the pins in its IPFS node before it reports its replicas. */
   readonly isVerified?: boolean
+  /** The same for Go peers alone, which otherwise seem to have a pin that they have not learned of. */
+  readonly listsGoPins?: boolean
   /**
    * The members that have stated in their pings that their IPFS node matches their allocations. They are not queried
    * again until a pin that is allocated to them is written.
@@ -303,7 +305,8 @@ export class Holdings {
     return members.flatMap((peer) => reports.get(peer) ?? [])
   }
 
-  async #query(peer: PeerId, { isVerified = false, signal }: SurveyOptions): Promise<Report> {
+  async #query(peer: PeerId, options: SurveyOptions): Promise<Report> {
+    const { isVerified = false, listsGoPins = isVerified, signal } = options
     const { state, adminStates, policy, clock } = this.#deps
     const last = this.reports.get(peer)
     const report = new Report(peer, listedMaxOf(state))
@@ -313,6 +316,7 @@ export class Holdings {
     report.isUntrusted = policy.distrusts(peer)
     await collect(this.#collectDeps, report, {
       request: { ...policy.position(), isVerified: isVerified && !report.isUntrusted, notes: adminStates.records },
+      listsGoPins: listsGoPins && !report.isUntrusted,
       wasUnreachable: !isVerified && last?.isReachable === false,
       ...(signal && { signal }),
     })

@@ -35,7 +35,7 @@ export class UnconfirmedPins implements HoldSource {
 
   async prepare(options: AbortOptions): Promise<Disposable> {
     const held = new DisposableStack()
-    this.#survey = held.use(await this.#deps.holdings.survey(options))
+    this.#survey = held.use(await this.#ask(options))
     held.defer(() => {
       this.#survey = undefined
     })
@@ -57,15 +57,15 @@ export class UnconfirmedPins implements HoldSource {
 
   async lookUp(_root: CidText, pin: Pin | undefined, options: AbortOptions): Promise<Hold | undefined> {
     if (pin === undefined) return undefined
-    using survey = await this.#deps.holdings.survey(options)
+    using survey = await this.#ask(options)
     const [observed] = (await survey.observe([pin])).filter(isUnconfirmed)
     return observed && (await this.#holdsOf(observed, options))[0]
   }
 
   /** Whether the hold has ended for any of a plan's `unconfirmed` pins. Reads no blocks. */
   async isAnyReleased(kept: readonly CidText[], options: AbortOptions): Promise<boolean> {
-    const { holdings, state, ledger } = this.#deps
-    using survey = await holdings.survey(options)
+    const { state, ledger } = this.#deps
+    using survey = await this.#ask(options)
     for (const cid of kept) {
       const pin = await state.get(cid)
       const [observed] = pin === undefined ? [] : await survey.observe([pin])
@@ -73,6 +73,10 @@ export class UnconfirmedPins implements HoldSource {
       if (!hadReplica(await ledger.get(cid)) && this.#wasNeverComplete(observed)) return true
     }
     return false
+  }
+
+  #ask(options: AbortOptions): Promise<Survey> {
+    return this.#deps.holdings.survey({ ...options, listsGoPins: true })
   }
 
   /** Telling a partial download from a complete one reads its blocks, so without `tellsPartial` both are a `new-pin`. */

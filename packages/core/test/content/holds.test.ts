@@ -1,9 +1,10 @@
-import { type BulkChange, IpfsPinStatus, pinOf } from '@cluster/interface'
+import { type BulkChange, ClusterError, errorText, IpfsPinStatus, pinOf } from '@cluster/interface'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { defaultHistorySettings } from '../../../peer-kit/src/settings/history.ts'
 import { dagOf, noise } from '../../../replica/test/capacity/dags.ts'
 import { file } from '../../../replica/test/support/uploads.ts'
-import { PEERS, World } from '../support/world.ts'
+import { actAsGo } from '../support/act-as.ts'
+import { PEERS, World, type WorldOptions } from '../support/world.ts'
 
 const GRACE_MS = 240_000
 const [A, B] = PEERS
@@ -15,21 +16,22 @@ afterEach(() => world.stop())
 const only = (peer: string) => ({ replicationFactorMin: 1, replicationFactorMax: 1, userAllocations: [peer] })
 
 /** The first of two peers stores the content. */
-async function start({ autoGc = false } = {}) {
-  world = await World.start(2, { autoGc, history: { ...defaultHistorySettings, gracePeriodMs: GRACE_MS } })
+async function start({ autoGc = false, followerMode = false } = {}, options: WorldOptions = {}) {
+  const history = { ...defaultHistorySettings, gracePeriodMs: GRACE_MS }
+  world = await World.start(2, (index) => ({ autoGc, history, followerMode: followerMode && index === 0 }), [], options)
   for (const [cid, data] of dag.blocks) world.first.ipfs.blocks.set(cid, data)
   return world.first
 }
 
-async function pinOn(peer: string): Promise<void> {
-  const pin = await world.first.cluster.pin({ ...pinOf(dag.cid, only(peer)), allocations: [peer] })
+async function pinOn(peer: string, through = world.first): Promise<void> {
+  const pin = await through.cluster.pin({ ...pinOf(dag.cid, only(peer)), allocations: [peer] })
   expect(pin.allocations).toEqual([peer])
   await world.clock.advance(30_000)
 }
 
-async function removeInBulk(): Promise<void> {
+async function removeInBulk(through = world.first): Promise<void> {
   const changes = ReadableStream.from<BulkChange>([{ type: 'unpin', cid: dag.cid }])
-  await world.run(Array.fromAsync(world.first.cluster.bulk(changes)))
+  await world.run(Array.fromAsync(through.cluster.bulk(changes)))
   await world.clock.advance(1_000)
 }
 
@@ -66,12 +68,49 @@ describe.each(['manual', 'full', 'forced'] as const)('a %s collection', (kind) =
     expect(await collect()).toEqual({ isPinned: false, kept: unlessForced })
   })
 
-  it('keeps the blocks of a pin that its peer has not learned of, unless it is forced', async () => {
-    await start()
-    await world.clock.advance(30_000)
-    world.lagging.set(B, [])
-    await pinOn(B)
+  it('does the same on a crdt follower', async () => {
+    const { ipfs } = await start({ followerMode: true }, { isLeaderless: true })
+    await pinOn(A, world.peer(1))
+    await removeInBulk(world.peer(1))
+    expect(ipfs.pinned.delete(dag.cid)).toBe(true)
     expect(await collect()).toEqual({ isPinned: false, kept: unlessForced })
+  })
+
+  it('leaves a pin that the cluster has not created', async () => {
+    const { ipfs, cluster } = await start()
+    ipfs.pinned.set(dag.cid, IpfsPinStatus.recursive)
+    await world.run(Array.fromAsync(cluster.recoverAll({})))
+    expect(await collect()).toMatchObject({ isPinned: true })
+  })
+
+  it('first pins stored content that is waiting for a retry', async () => {
+    const { ipfs } = await start()
+    ipfs.failingPins.set(dag.cid, new ClusterError('IPFS_FAILED', { why: 'too busy' }))
+    await pinOn(A)
+    await world.clock.advance(600_000)
+    ipfs.failingPins.clear()
+    ipfs.journal.length = 0
+    expect(await collect()).toMatchObject({ isPinned: true })
+    expect(ipfs.journal.indexOf(`pin ended ${dag.cid}`)).toBeLessThan(ipfs.journal.indexOf('gc'))
+  })
+
+  it.each(['a current', 'a Go'])(
+    'keeps the blocks of a pin that %s peer has not learned of, unless it is forced',
+    async (peer) => {
+      await start()
+      if (peer === 'a Go') actAsGo(world, world.peer(1))
+      await world.clock.advance(30_000)
+      world.lagging.set(B, [])
+      await pinOn(B)
+      expect(await collect()).toEqual({ isPinned: false, kept: unlessForced })
+    },
+  )
+
+  it('does not keep the blocks of a pin that a Go peer has', async () => {
+    await start()
+    actAsGo(world, world.peer(1))
+    await pinOn(B)
+    expect(await collect()).toEqual({ isPinned: false, kept: [] })
   })
 
   it('leaves the pin of a replica that its new peer has not confirmed', async () => {
@@ -88,6 +127,32 @@ describe.each(['manual', 'full', 'forced'] as const)('a %s collection', (kind) =
     await pinOn(B)
     expect(await collect()).toEqual({ isPinned: false, kept: unlessForced })
   })
+})
+
+it('nothing is collected while IPFS fails to pin stored content', async () => {
+  const { ipfs } = await start()
+  ipfs.failingPins.set(dag.cid, new ClusterError('IPFS_FAILED', { why: 'too busy' }))
+  await pinOn(A)
+  await COLLECTIONS.full()
+  expect(JSON.stringify(await COLLECTIONS.manual().catch(errorText))).toContain(`${dag.cid} is not pinned: too busy`)
+  expect(ipfs.journal).not.toContain('gc')
+})
+
+it('a replica stays if its pin is edited and then moved while IPFS is down, until its new peer has one', async () => {
+  const { ipfs } = await start()
+  await pinOn(A)
+  ipfs.away = true
+  const pin = { ...pinOf(dag.cid, { ...only(A), name: 'edited' }), allocations: [A] }
+  await world.first.deps.consensus.logPin(pin)
+  await world.clock.advance(1_000)
+  world.peer(1).ipfs.stuck.add(dag.cid)
+  await pinOn(B)
+  ipfs.away = false
+  await world.clock.advance(60_000)
+  expect(ipfs.pinned.has(dag.cid)).toBe(true)
+  world.peer(1).ipfs.heal()
+  await world.clock.advance(600_000)
+  expect(ipfs.pinned.has(dag.cid)).toBe(false)
 })
 
 describe('explaining a CID', () => {
