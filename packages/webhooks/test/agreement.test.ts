@@ -73,24 +73,34 @@ async function threePeers(nodes: readonly FakeIpfs[]) {
   return { first, stopLast }
 }
 
-type Situation = 'all up' | 'one peer off' | 'IPFS down on one' | 'shared IPFS' | 'corrupt replica'
+type Situation =
+  | 'all up'
+  | 'one peer off'
+  | 'IPFS down on one'
+  | 'shared IPFS'
+  | 'corrupt replica'
+  | 'shared IPFS, one peer off'
+  | 'a single IPFS node'
+  | 'a single IPFS node, one peer off'
 
 /** Stores content with a minimum factor, and returns whether each feature then takes it for replicated. */
 async function verdictsIn(situation: Situation, min: number) {
-  const nodes = IDS.map((id) => new FakeIpfs(situation === 'shared IPFS' && id !== PEERS[0] ? PEERS[1] : id))
+  const sharing = situation.startsWith('a single') ? IDS : situation.startsWith('shared') ? IDS.slice(1) : []
+  const nodes = IDS.map((id) => new FakeIpfs(sharing.includes(id) ? PEERS[1] : id))
+  const isOneOff = situation.endsWith('one peer off')
   const { first, stopLast } = await threePeers(nodes)
   const { cluster } = first
   const bob = await run(account(cluster, 'bob'))
   await pass(2_000)
   const [, , broken = new FakeIpfs()] = nodes
-  if (situation === 'one peer off') await stopLast()
+  if (isOneOff) await stopLast()
   broken.away = situation === 'IPFS down on one'
   const factors = { replicationFactorMin: min, replicationFactorMax: min }
   for (const { blocks } of nodes) blocks.set(cid, Buffer.from(TEXT))
   // The metrics of a peer that has just failed are still valid, so it is allocated.
   const pin = await run(cluster.pin({ ...pinOf(cid), ...factors }))
   // With factor -1, the webhook waits for a peer until its ping has expired.
-  await pass(situation === 'one peer off' && min < 0 ? 35_000 : 5_000)
+  await pass(isOneOff && min < 0 ? 35_000 : 5_000)
   if (situation === 'corrupt replica') {
     broken.corrupt.add(cid)
     broken.blockPut = () => Promise.reject(new ClusterError('IPFS_FAILED', { why: 'input/output error' }))
@@ -127,6 +137,9 @@ test.each<[Situation, number, boolean]>([
   ['IPFS down on one', -1, true],
   ['shared IPFS', 3, false],
   ['shared IPFS', -1, true],
+  ['shared IPFS, one peer off', -1, true],
+  ['a single IPFS node', -1, true],
+  ['a single IPFS node, one peer off', -1, true],
   ['corrupt replica', 3, false],
 ])('with %s, all features agree whether factor %i is met: %s', async (situation, min, is) => {
   expect(await verdictsIn(situation, min)).toEqual({ wait: is, health: is, webhook: is, request: is, upload: is })

@@ -27,7 +27,22 @@ export interface ObservedPin {
   readonly offline?: readonly PeerId[]
   /** The peers in maintenance whose replica is known to exist. */
   readonly excused?: readonly PeerId[]
+  /** The peers that share an IPFS node with another. */
+  readonly sharing?: ReadonlyMap<PeerId, SharedReplica> | undefined
 }
+
+/** `replicas` counts a shared node for only one of its peers. For the others, `state` says what they have reported. */
+export interface SharedReplica {
+  readonly node: PeerId
+  readonly state: ReplicaState | undefined
+}
+
+/** Builds `sharing` from the result of `Verdicts.sharedNodes`, which is usually empty. */
+export const sharingOf = (
+  nodes: ReadonlyMap<PeerId, PeerId>,
+  stateOf: (peer: PeerId) => SharedReplica['state'],
+): ObservedPin['sharing'] =>
+  nodes.size === 0 ? undefined : new Map([...nodes].map(([peer, node]) => [peer, { node, state: stateOf(peer) }]))
 
 /** Whether IPFS has confirmed a complete replica. */
 export const isConfirmed = (state: ReplicaState | undefined): boolean => state === 'pinned' || state === 'retained'
@@ -74,15 +89,17 @@ export const minimumOf = (pin: Pin): number => rulesOf(pin).minReplicas ?? pin.r
 
 /** Judges a pin by the members' reports. The peers in `excused` need no replica while they are unreachable. */
 export function observedReplication(
-  { pin, replicas, offline = [] }: ObservedPin,
+  { pin, replicas, offline = [], sharing }: ObservedPin,
   excused: readonly PeerId[] = [],
 ): Replication {
   const all: Replica[] = []
-  for (const [name, state] of replicas) {
-    if (isConfirmed(state)) all.push({ name, state: 'pinned' })
-    else if (isAllocatedTo(pin, name)) all.push({ name, state: state === 'unknown' ? 'unreachable' : 'queued' })
+  const add = (name: PeerId, state: Replica['state']) => all.push({ name, state, node: sharing?.get(name)?.node })
+  for (const [name, counted] of replicas) {
+    const state = sharing?.get(name)?.state ?? counted
+    if (isConfirmed(state)) add(name, 'pinned')
+    else if (isAllocatedTo(pin, name)) add(name, state === 'unknown' ? 'unreachable' : 'queued')
   }
-  for (const name of offline) if (isEverywhere(pin) && !replicas.has(name)) all.push({ name, state: 'unreachable' })
+  for (const name of offline) if (isEverywhere(pin) && !replicas.has(name)) add(name, 'unreachable')
   const expected = all.filter(({ name, state }) => state !== 'unreachable' || !excused.includes(name))
   const minimum = minimumOf(pin)
   return replicationOf(minimum > 0 ? Math.max(1, minimum - (all.length - expected.length)) : minimum, expected)

@@ -118,7 +118,15 @@ export class Report {
   }
 
   stateOf(pin: Pin): ReplicaState {
-    if (!this.confirms) return 'unknown'
+    return this.confirms ? this.#reportedState(pin) : 'unknown'
+  }
+
+  /** The state that `stateOf` hides because of `sharesWith`. */
+  discountedStateOf(pin: Pin): ReplicaState | undefined {
+    return this.sharesWith === undefined ? undefined : this.#reportedState(pin)
+  }
+
+  #reportedState(pin: Pin): ReplicaState {
     const deviation = this.deviationOf(pin.cid)
     if (deviation !== undefined) return deviation
     if (!isAllocatedTo(pin, this.peer)) return 'absent'

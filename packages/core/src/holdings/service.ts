@@ -248,6 +248,7 @@ export class Holdings {
           healthy,
           offline,
           inMaintenance: adminStates.peers('maintenance'),
+          sharedNodes: this.verdicts.sharedNodes(),
           revision,
           written,
           unpublished,

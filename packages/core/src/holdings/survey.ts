@@ -12,7 +12,7 @@ import type { ConsensusPolicy } from '@cluster/peer-kit'
 import type { CidSet } from '@cluster/pinset'
 import { callAll, yieldToEventLoop } from '@cluster/runtime'
 import type { FailureDomains } from './domains.ts'
-import { adjustForUnknownMembers, type ObservedPin, type ReplicaState } from './observed.ts'
+import { adjustForUnknownMembers, type ObservedPin, type ReplicaState, sharingOf } from './observed.ts'
 import type { Probe } from './probe.ts'
 import { type Report, stateOfStatus } from './report.ts'
 import { type HealthyPeers, isSuspect, needsReplicas, type Suspects } from './suspects.ts'
@@ -39,6 +39,7 @@ export interface SurveyResult {
   /** See `ObservedPin`. */
   readonly offline: readonly PeerId[]
   readonly inMaintenance: readonly PeerId[]
+  readonly sharedNodes: ReadonlyMap<PeerId, PeerId>
   /** The number of pinset changes that had been applied when the reports were requested. */
   readonly revision: number
   /** The pins that were written since the reports were requested. The set keeps growing until `release` is called. */
@@ -82,7 +83,7 @@ export class Survey implements Disposable {
    * need not be evaluated again.
    */
   get fingerprint(): string {
-    const { revision, healthy, unpublished, offline, inMaintenance } = this.#result
+    const { revision, healthy, unpublished, offline, inMaintenance, sharedNodes } = this.#result
     const reports = [...this.reports.values()].map(({ fingerprint }) => fingerprint)
     return [
       revision,
@@ -91,7 +92,7 @@ export class Survey implements Disposable {
       this.domains.poolSize,
       this.domains.key,
       ...reports,
-      `${offline} ${inMaintenance}`,
+      `${offline} ${inMaintenance} ${[...sharedNodes]}`,
     ].join()
   }
 
@@ -142,7 +143,13 @@ export class Survey implements Disposable {
   async observe(pins: readonly Pin[]): Promise<readonly ObservedPin[]> {
     const { written, offline, inMaintenance } = this.#result
     const excusedOf = (pin: Pin) => inMaintenance.filter((peer) => this.#deps.isExcused(peer, pin))
-    const observed = pins.map((pin) => ({ pin, replicas: this.#reported(pin), offline, excused: excusedOf(pin) }))
+    const observed = pins.map((pin) => ({
+      pin,
+      replicas: this.#reported(pin),
+      offline,
+      excused: excusedOf(pin),
+      sharing: this.#sharing(pin),
+    }))
     const outdated = observed.filter(({ pin }) => written.has(pin.cid))
     await Promise.all(outdated.map(({ pin, replicas }) => this.#requery(pin, replicas)))
     for (const { pin, replicas } of observed) {
@@ -156,6 +163,13 @@ export class Survey implements Disposable {
     const replicas = new Map<PeerId, ReplicaState>()
     for (const [peer, report] of this.reports) replicas.set(peer, report.stateOf(pin))
     return replicas
+  }
+
+  #sharing(pin: Pin): ObservedPin['sharing'] {
+    const { sharedNodes, written } = this.#result
+    return sharingOf(sharedNodes, (peer) =>
+      written.has(pin.cid) ? undefined : this.reports.get(peer)?.discountedStateOf(pin),
+    )
   }
 
   /**

@@ -69,6 +69,14 @@ export class Verdicts {
     return new Set(members.filter((peer) => peer === self || isUp(deps, peer)))
   }
 
+  /** The IPFS node of each peer that shares it with another, also while that peer is down. */
+  sharedNodes(): ReadonlyMap<PeerId, PeerId> {
+    const shared = new Map<PeerId, PeerId>()
+    for (const [node, peers] of Map.groupBy(this.knownPeers(), (peer) => this.#nodeOf(peer)))
+      if (node && peers.length > 1) for (const peer of peers) shared.set(peer, node)
+    return shared
+  }
+
   byStatus(pin: Pin, info: GlobalPinInfo): Replication {
     const replication = replicationOf(minimumOf(pin), this.#inStatus(pin, info, pin.timestamp))
     return replication.isStored ? replication : { ...replication, isStored: this.#isStored(pin, info) }
@@ -108,7 +116,7 @@ export class Verdicts {
     return replicationOf(minimum, this.#replicas({ allocations: minimum > 0 ? holders : [] }, replicaOn))
   }
 
-  /** Builds the input of every verdict. `replicaOn` returns undefined for a peer that has not answered. */
+  /** Builds the input of every verdict on a single pin. `replicaOn` returns undefined for a peer that has not answered. */
   #replicas(pin: Allocated, replicaOn: (peer: PeerId) => Replica | undefined): PeerReplica[] {
     const { policy } = this.#deps
     const on = (peer: PeerId) => ({ ...(replicaOn(peer) ?? this.#missing(peer, 'unreachable')), peer })
@@ -119,8 +127,13 @@ export class Verdicts {
       .map(on)
   }
 
+  #nodeOf(peer: PeerId): PeerId | undefined {
+    const { reports, peerNames } = this.#deps
+    return peerNames.nodeOf(peer) ?? reports.latest.get(peer)?.ipfsId
+  }
+
   #inState(peer: PeerId, state: Replica['state']): Replica {
-    return { name: peer, state, node: this.#deps.peerNames.nodeOf(peer) }
+    return { name: peer, state, node: this.#nodeOf(peer) }
   }
 
   #missing(peer: PeerId, state: Replica['state']): Replica {
@@ -131,7 +144,8 @@ export class Verdicts {
     const { reports, isConnected } = this.#deps
     return this.#replicas(pin, (peer) => {
       const status = peerMap.get(peer)
-      if (status !== undefined) return replicaOf(peer, status, since)
+      if (status !== undefined)
+        return { ...replicaOf(peer, status, since), node: status.ipfsPeerId || this.#nodeOf(peer) }
       // Without a membership, a peer is connected before its first ping adds it to the peer set.
       const isAwaited = peerMap.size < 2 && isConnected(peer) && !reports.latest.get(peer)?.isRefused
       return isAwaited ? this.#missing(peer, 'queued') : undefined

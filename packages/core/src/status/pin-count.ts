@@ -14,7 +14,13 @@ import {
 import { type ConsensusPolicy, DAG_READ_TIMEOUT_MS, partsOf } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { within } from '@cluster/runtime'
-import { adjustForUnknownMembers, countOf, observedReplication, type ReplicaState } from '../holdings/observed.ts'
+import {
+  adjustForUnknownMembers,
+  countOf,
+  observedReplication,
+  type ReplicaState,
+  sharingOf,
+} from '../holdings/observed.ts'
 import { stateOfStatus } from '../holdings/report.ts'
 import type { Holdings } from '../holdings/service.ts'
 import { needsReplicas } from '../holdings/suspects.ts'
@@ -85,7 +91,12 @@ function countByStatus(deps: PinCountDeps, pin: Pin, { peerMap }: GlobalPinInfo)
   adjustForUnknownMembers(deps.policy, pin, states, holdings.reports)
   const offline = deps.policy.sync.offlinePeers?.() ?? []
   const excused = adminStates.peers('maintenance').filter((peer) => holdings.isExcused(peer, pin))
-  return countOf({ pin, replicas: states, offline, excused })
+  const sharing = sharingOf(holdings.verdicts.sharedNodes(), (peer) => {
+    const reported = holdings.reports.get(peer)?.discountedStateOf(pin)
+    const status = reported && isAllocatedTo(pin, peer) ? peerMap.get(peer) : undefined
+    return status === undefined ? reported : stateOfStatus(status)
+  })
+  return countOf({ pin, replicas: states, offline, excused, sharing })
 }
 
 /**

@@ -31,6 +31,15 @@ describe('two members on one IPFS node', () => {
     ])
   })
 
+  it.each([first, second])('have a replica in the health, as in the status, of a pin on %s alone', async (peer) => {
+    await pinOn(2, peer, third)
+    const { cluster } = world.peer(2)
+    expect(world.first.state.pins.get(a)?.allocations.toSorted()).toEqual([peer, third])
+    expect(await world.run(cluster.replicaHealth())).toMatchObject({ underReplicated: 0 })
+    const { replicas, replication } = await world.run(cluster.status(a))
+    expect([replicas, replication?.status]).toEqual([{ confirmed: 2, required: 2 }, 'pinned'])
+  })
+
   it.each([first, second])('do not make the disk of %s safe to wipe', async (peer) => {
     await pinOn(1, first, second)
     expect((await world.run(world.peer(2).cluster.peerCheck(peer))).wipe.isSafe).toBe(false)
