@@ -16,6 +16,7 @@ import {
   type AccountRemoval,
   type AccountsApi,
   ADMIN_ACCOUNT,
+  badRequest,
   type ChangeOptions,
   ClusterError,
   type FinalizedUpgrade,
@@ -35,8 +36,6 @@ import { publicPage } from './shapes.ts'
 import type { TokenUses } from './token-uses.ts'
 import { authenticate, Tokens } from './tokens.ts'
 import type { AccountsUpgrade } from './upgrade.ts'
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 export function accountOf({ store }: AccountDeps, { name, createdAt, quota, suspendedAt }: StoredAccount): Account {
   const { latest, history, credit, ...usage } = store.tables.usage(name)

@@ -4,6 +4,7 @@ import { hash } from 'node:crypto'
 import { type CommandOf, higher, needsWrapper, type RequestRecord, TIME_MAX, targetOf } from '@cluster/accounts'
 import {
   type AbortOptions,
+  badRequest,
   ClusterError,
   errorText,
   isClusterError,
@@ -26,8 +27,6 @@ const TEXT_MAX = 64 * 1024
 /** The limits of the Pinning Service API. Kubo sends all its addresses as origins, so surplus ones are dropped. */
 const METADATA_KEYS_MAX = 1_000
 const ORIGINS_MAX = 20
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 const idOf = (...parts: readonly (string | number)[]): string => hash('sha256', JSON.stringify(parts)).slice(0, 32)
 

@@ -1,7 +1,14 @@
 /** What the holder of a token may do with other tokens. Without a holder, the caller is an administrator. */
 
 import { TIME_MAX, TOKEN_DEPTH_MAX, type TokenRecord } from '@cluster/accounts'
-import { ADMIN_ACCOUNT, ClusterError, SCOPES, type TokenOptions, type UploadTokenOptions } from '@cluster/interface'
+import {
+  ADMIN_ACCOUNT,
+  badRequest,
+  ClusterError,
+  SCOPES,
+  type TokenOptions,
+  type UploadTokenOptions,
+} from '@cluster/interface'
 
 const LABEL_MAX = 200
 const DAY_MS = 86_400_000
@@ -11,7 +18,6 @@ const UPLOAD_LIFETIME = { defaultMs: 15 * 60_000, maxMs: DAY_MS, maxText: '24 ho
 
 type Wanted = TokenOptions | UploadTokenOptions
 
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 const denied = (why: string): ClusterError => new ClusterError('ACCESS_DENIED', { why })
 const isAdmin = ({ scopes }: TokenRecord): boolean => scopes.includes('admin')
 

@@ -1,6 +1,6 @@
 import {
   type AbortOptions,
-  ClusterError,
+  badRequest,
   type NameMatch,
   REQUEST_STATUSES,
   type RequestQuery,
@@ -19,8 +19,6 @@ export interface StoredPage {
   readonly next?: string | undefined
   readonly count?: number | undefined
 }
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 /** Searches the listed requests of the given accounts, which must be sorted. Throws BAD_REQUEST. */
 export async function queryRequests(

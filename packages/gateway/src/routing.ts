@@ -1,6 +1,8 @@
 // Decides from the host and the path of a request which DAG it is about.
+
 import { domainToASCII } from 'node:url'
 import {
+  badRequest,
   ClusterError,
   errorText,
   type GatewaySource,
@@ -41,7 +43,6 @@ export interface Target {
 
 const LABEL_MAX = 63
 
-const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
 const tooLong = (cid: string) =>
   badRequest(`CID incompatible with DNS label length limit of ${LABEL_MAX}: ${cid}. Use ?format=car, or a path gateway`)
 const noIpns = () =>

@@ -604,6 +604,9 @@ export class ClusterError<C extends ErrorCode = ErrorCode> extends Error {
   }
 }
 
+export const badRequest = (why: string, cause?: unknown): ClusterError =>
+  new ClusterError('BAD_REQUEST', { why }, cause === undefined ? undefined : { cause })
+
 /**
  * Whether `err` is a ClusterError, optionally with the given code. Compares the error's name instead of using
  * `instanceof`, because a bundled program and its lazily loaded chunks each have their own copy of the class.

@@ -124,6 +124,7 @@ export { formatGoDuration, parseDuration, parseGoDuration } from './duration.ts'
 export { goDuration, positiveDuration } from './duration-codec.ts'
 export { ERROR_DATA } from './error-data.ts'
 export {
+  badRequest,
   ClusterError,
   ERRORS,
   type ErrorCode,

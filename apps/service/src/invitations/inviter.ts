@@ -1,5 +1,6 @@
 import { type JoinListener, type JoinRequest, secretFingerprint } from '@cluster/host'
 import {
+  badRequest,
   type ChangeOptions,
   type Clock,
   ClusterError,
@@ -48,8 +49,6 @@ export interface InvitingPeer {
   isPrivate(): Promise<boolean>
   config(): ServiceConfig
 }
-
-const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
 
 /** The refusal of a joining peer whose ID is in use. */
 const identityInUse = (peer: PeerId) =>

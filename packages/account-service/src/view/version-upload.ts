@@ -5,6 +5,7 @@ import { higher, ifSameVersions, isUnreleased, outdatedByNext, type StoredReques
 import {
   type AddOptions,
   BACKUP_RETENTION,
+  badRequest,
   type ChangeOptions,
   type CidText,
   ClusterError,
@@ -51,8 +52,6 @@ interface Wanted {
   readonly given: AddOptions
   readonly options: ChangeOptions
 }
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 /** Checks all that can be checked before the content is read. Undefined for an upload that is no version. */
 export async function beginVersion(

@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto'
 import { domainToASCII } from 'node:url'
-import { ADMIN_ACCOUNT, ClusterError, type SiteAddress, type WantedSite } from '@cluster/interface'
+import { ADMIN_ACCOUNT, badRequest, ClusterError, type SiteAddress, type WantedSite } from '@cluster/interface'
 
 const LABEL = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/
 const NAME_MAX = 253
@@ -10,7 +10,6 @@ const NAME_MAX = 253
 const RESERVED: readonly string[] = ['ipfs', 'ipns']
 const LABEL_RULE = 'up to 63 letters, digits and inner hyphens'
 
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 const quoted = (text: string): string => JSON.stringify(text.slice(0, NAME_MAX + 1))
 
 /** A DNS name in lower case and in ASCII, without the final dot. Undefined if the text is none. */

@@ -1,8 +1,8 @@
 /** The paths that administrators have blocked one by one. Each blocks everything below it. */
 
-import { contentPath, takedownPathInUrl } from '@cluster/interface'
+import { badRequest, contentPath, takedownPathInUrl } from '@cluster/interface'
 import { canonicalCid } from '@cluster/interface/forms'
-import { badRequest, type ContentPath, PATH_MAX, percentDecoded, quoted, splitPath } from './paths.ts'
+import { type ContentPath, PATH_MAX, percentDecoded, quoted, splitPath } from './paths.ts'
 
 export interface BlockedPath extends ContentPath {
   /** Equal for all ways to write the root. */

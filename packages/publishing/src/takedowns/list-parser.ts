@@ -1,12 +1,12 @@
 /** Reads the compact denylist format, version 1 (https://specs.ipfs.tech/compact-denylist-format/). */
 
 import { multihashOf } from '@cluster/connector-kit'
-import { type AbortOptions, errorText, isClusterError, isObject, Utf8Stream } from '@cluster/interface'
+import { type AbortOptions, badRequest, errorText, isClusterError, isObject, Utf8Stream } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { base58btc } from 'multiformats/bases/base58'
 import * as Digest from 'multiformats/hashes/digest'
-import { badRequest, type ContentPath, PATH_MAX, percentDecoded, quoted, splitPath } from './paths.ts'
+import { type ContentPath, PATH_MAX, percentDecoded, quoted, splitPath } from './paths.ts'
 
 /** These bound the memory of each gateway. A double-hashed rule takes about 40 bytes, and any other about 200. */
 export const LIST_BYTES_MAX = 128 * 1024 * 1024

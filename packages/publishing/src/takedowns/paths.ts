@@ -1,6 +1,6 @@
 /** Content paths in the form in which takedowns compare them. */
 
-import { ClusterError, isClusterError } from '@cluster/interface'
+import { badRequest, isClusterError } from '@cluster/interface'
 import { cidFromBytes, cidToBytes, LIBP2P_KEY, parsePeerId, peerToBytes } from '@cluster/interface/forms'
 import { varint } from 'multiformats'
 import { base58btc } from 'multiformats/bases/base58'
@@ -24,7 +24,6 @@ export interface ContentPath {
   readonly rest: string
 }
 
-export const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 export const quoted = (text: string): string => JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}…` : text)
 
 const hashRoot = (namespace: string, codec: number, multihash: Uint8Array): Root => ({

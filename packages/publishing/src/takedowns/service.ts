@@ -2,6 +2,7 @@ import {
   type AbortOptions,
   type AddOptions,
   type AddSource,
+  badRequest,
   type ChangeOptions,
   type CidText,
   ClusterError,
@@ -27,7 +28,7 @@ import { type BlockedPath, parseBlockedPath } from './blocked-paths.ts'
 import type { LoaderDeps } from './list-loader.ts'
 import { LIST_BYTES_MAX, parseList } from './list-parser.ts'
 import { LiveDenylist } from './live-denylist.ts'
-import { badRequest, pathOf, quoted } from './paths.ts'
+import { pathOf, quoted } from './paths.ts'
 import { SiteLookup, type SiteLookupDeps } from './site-lookup.ts'
 import { SiteRoots } from './site-roots.ts'
 import { createdAtOf, currentLists, listAddOptions, oldestFirst } from './stored-lists.ts'

@@ -1,12 +1,10 @@
-import { type AddOptions, type AddSource, ClusterError, decodeFileName } from '@cluster/interface'
+import { type AddOptions, type AddSource, badRequest, ClusterError, decodeFileName } from '@cluster/interface'
 import { SYMLINK_BYTES_MAX } from '@cluster/interface/api'
 import { cleanPath } from '../contract/clean-path.ts'
 import { parsePartName } from '../contract/part-name.ts'
 import { decodePercent } from '../http/query.ts'
 import { headerParameters, headerToken } from './content-disposition.ts'
 import { type Part, parseMultipart } from './multipart.ts'
-
-const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
 
 /** Returns the boundary of a multipart body. Throws BAD_REQUEST with Go's message. */
 export const boundaryOf = (contentType: string): string => {

@@ -2,8 +2,8 @@ import { createImporter, type ImportSink, importCar } from '@cluster/importer'
 import {
   type AddOptions,
   type AddSource,
+  badRequest,
   type CidText,
-  ClusterError,
   decodeFileName,
   encodeFileName,
 } from '@cluster/interface'
@@ -12,8 +12,6 @@ import { cleanPath } from '../contract/clean-path.ts'
 
 /** Builds the blocks and outputs that a peer would build from a plain upload, and returns the roots. */
 export type DagBuilder = (sources: AsyncIterable<AddSource>, sink: ImportSink) => Promise<readonly CidText[]>
-
-const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
 
 /** Yields the sources as a peer would read them from a multipart body. */
 async function* asReceived(sources: AsyncIterable<AddSource>): AsyncIterable<AddSource> {

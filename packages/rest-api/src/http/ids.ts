@@ -1,7 +1,5 @@
-import { type CidText, ClusterError, cidIn, errorText, isCommonCid, type MultiaddrText } from '@cluster/interface'
+import { badRequest, type CidText, cidIn, errorText, isCommonCid, type MultiaddrText } from '@cluster/interface'
 import { canonicalCid, parseMultiaddr } from '@cluster/interface/forms'
-
-const badRequest = (why: string, cause?: unknown): ClusterError => new ClusterError('BAD_REQUEST', { why }, { cause })
 
 /**
  * Returns the canonical form of a CID, given in any base or inside a pasted URL or path (docs/internals/go/rest.md#json). Throws

@@ -1,4 +1,4 @@
-import { ClusterError } from '@cluster/interface'
+import { badRequest } from '@cluster/interface'
 import type { Parameter } from '@cluster/interface/api'
 import { requireBoolean } from './booleans.ts'
 import { entriesOfBody, givenTwice, metadataNameOf, type Names, nameOf, namesOf, normalize } from './parameter-names.ts'
@@ -19,8 +19,6 @@ const MAY_BE_EMPTY: ReadonlySet<string> = new Set(['filter', 'cids', 'match', 'l
 const READ_OPTIONS: ReadonlySet<string> = new Set(['local', 'consistent'])
 /** How qs, axios and PHP write an item of an array. */
 const ARRAY_INDEX = /\[\d*\]$/
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 export interface ListOptions {
   /** Whether the list can be filtered by metadata. */

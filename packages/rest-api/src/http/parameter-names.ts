@@ -1,4 +1,4 @@
-import { ClusterError, isObject } from '@cluster/interface'
+import { badRequest, type ClusterError, isObject } from '@cluster/interface'
 import { DRY_RUN, PIN_OPTIONS } from '@cluster/interface/api'
 import { parseBooleanText } from './booleans.ts'
 import { copyOf, parseQuery, type Query, repeatedNames } from './query.ts'
@@ -35,8 +35,6 @@ export function namesOf(parameters: readonly string[]): Names {
   return new Map([...names.map((name) => [normalize(name), name] as const), ...synonyms])
 }
 export const PIN_NAMES = namesOf(PIN_OPTIONS.map(({ name }) => name))
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 export const givenTwice = (name: string): ClusterError =>
   badRequest(`parameter ${name} is given twice, with different values`)

@@ -1,4 +1,4 @@
-import { ClusterError } from '@cluster/interface'
+import { badRequest } from '@cluster/interface'
 import type { Parameter } from '@cluster/interface/api'
 import { DRY_RUN, LOCAL } from '@cluster/interface/api'
 import { requireBoolean } from './booleans.ts'
@@ -16,8 +16,6 @@ const NEEDS_VALUE: ReadonlySet<Parameter> = new Set([DRY_RUN, LOCAL])
  * response format.
  */
 const HARMLESS: ReadonlySet<string> = new Set(['progress', 'stream-channels', 'hidden', 'recursive'])
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 /** Strictly validates the parameters of one route that changes data. */
 export class WriteParameters {

@@ -1,8 +1,6 @@
-import { ClusterError, contentPath, errorText, isPathNamespace } from '@cluster/interface'
+import { badRequest, contentPath, errorText, isPathNamespace } from '@cluster/interface'
 import { cleanPath } from '../contract/clean-path.ts'
 import { parseIpfsPath } from '../http/ids.ts'
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 const parsePath = (text: string): string => {
   const [before, namespace = '', root = '', ...rest] = (text.startsWith('/') ? cleanPath(text) : text).split('/')

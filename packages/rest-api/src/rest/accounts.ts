@@ -2,6 +2,7 @@ import type { Operations } from '@cluster/interface'
 import {
   type AccountView,
   ADMIN_ACCOUNT,
+  badRequest,
   type ChangeOptions,
   type Clock,
   ClusterError,
@@ -22,8 +23,6 @@ import type { Adapters } from './adapter-types.ts'
 import { bodyOf } from './json-body.ts'
 import { optionsOf } from './options.ts'
 import { requestedPinOptions } from './requested-pin-options.ts'
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 const nameOf = ({ params }: RestRequest): string => params.account ?? ''
 

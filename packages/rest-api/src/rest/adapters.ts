@@ -1,7 +1,8 @@
 import type { Operations, PinListOptions } from '@cluster/interface'
 import {
+  badRequest,
   type Clock,
-  ClusterError,
+  type ClusterError,
   type GlobalPinInfo,
   PIN_MODES,
   PIN_TYPE_NAMES,
@@ -35,8 +36,6 @@ import { parseSelection, selected, skipOf } from './selection.ts'
 import { createStateReads } from './state-reads.ts'
 import { replicaFilterOf, STATUS_PARALLEL, selectablePin, selectedStatuses } from './status-pages.ts'
 import { withoutRecords } from './without-records.ts'
-
-const badRequest = (why: string, cause?: unknown): ClusterError => new ClusterError('BAD_REQUEST', { why }, { cause })
 
 const isLocal = ({ query }: RestRequest) => ({ local: query.get('local') === 'true' })
 

@@ -1,8 +1,8 @@
 import {
   type BulkLine,
+  badRequest,
   type CidText,
   type Clock,
-  ClusterError,
   errorText,
   isPathNamespace,
   ObjectReader,
@@ -21,8 +21,6 @@ import { parsePinOptions } from '../http/pin-options.ts'
 const OBJECT_MAX = 64 * 1024
 /** How much of an invalid CID or path is repeated in its result. */
 const ECHO_MAX = 1_000
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 export interface BodyDeps {
   readonly clock: Clock

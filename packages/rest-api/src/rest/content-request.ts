@@ -2,7 +2,7 @@
 
 import { createHash, randomUUID } from 'node:crypto'
 import type { Operations } from '@cluster/interface'
-import { type CarOptions, ClusterError, type ContentDag, type ContentEntry, type ContentFile } from '@cluster/interface'
+import { badRequest, type CarOptions, type ContentDag, type ContentEntry, type ContentFile } from '@cluster/interface'
 import { ROUTES, TAR_BODY_BYTES_MAX } from '@cluster/interface/api'
 import { CONTENT_TYPES } from '../contract/content-types.ts'
 import type { Query } from '../http/query.ts'
@@ -13,8 +13,6 @@ import { bodyOf } from './json-body.ts'
 import { optionsOf } from './options.ts'
 
 const FORMATS = ['car', 'raw', 'tar'] as const
-
-const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
 
 function oneOf<const T extends string>(name: string, value: string | undefined, allowed: readonly T[]): T | undefined {
   const found = allowed.find((one) => one === value)

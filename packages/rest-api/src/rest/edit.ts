@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import type { Operations } from '@cluster/interface'
-import { type CidText, type Clock, ClusterError, parseTypedTime, type UnixNanos } from '@cluster/interface'
+import { badRequest, type CidText, type Clock, parseTypedTime, type UnixNanos } from '@cluster/interface'
 import { ROUTES } from '@cluster/interface/api'
 import { parseCidText } from '../http/ids.ts'
 import { optionsOfJson } from '../http/parameter-names.ts'
@@ -12,8 +12,6 @@ import { optionsOf } from './options.ts'
 /** Has room for the longest list of CIDs. */
 const BODY_LIMIT = 8 << 20
 const OPTIONS_LIMIT = 64 * 1024
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 function timeOf(text: string | undefined): UnixNanos | undefined {
   if (text === undefined) return undefined

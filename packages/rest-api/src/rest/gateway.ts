@@ -1,8 +1,8 @@
 import type { Operations } from '@cluster/interface'
 import {
   type AbortOptions,
+  badRequest,
   type Clock,
-  ClusterError,
   type GatewayInfo,
   hostRouter,
   type SiteAddress,
@@ -13,8 +13,6 @@ import { gatewayOf, type ServedCluster } from '../http/served-cluster.ts'
 import type { Adapters } from './adapter-types.ts'
 import { optionsOf } from './options.ts'
 import { abandonUpload } from './upload-errors.ts'
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 function addressOf({ query }: RestRequest): SiteAddress {
   const { host, subdomain } = optionsOf(ROUTES.removeSite, query)

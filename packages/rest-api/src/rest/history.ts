@@ -1,5 +1,5 @@
 import type { Operations } from '@cluster/interface'
-import { type BulkLine, type Clock, ClusterError, type OperationInfo, type RestoreOptions } from '@cluster/interface'
+import { type BulkLine, badRequest, type Clock, type OperationInfo, type RestoreOptions } from '@cluster/interface'
 import { ROUTES } from '@cluster/interface/api'
 import { mayBeProxied } from '../add/upload-format.ts'
 import { parseCidText } from '../http/ids.ts'
@@ -10,8 +10,6 @@ import { editPins } from './edit.ts'
 import { withHeldResults } from './held-results.ts'
 import { optionsOf } from './options.ts'
 import { abandonUpload } from './upload-errors.ts'
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 /** Hides the names of users, who belong to other peers or to an earlier configuration, from an anonymous request. */
 const withVisibleUsers = <T extends OperationInfo>({ user }: RestRequest, items: readonly T[]): readonly T[] =>

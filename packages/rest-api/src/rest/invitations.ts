@@ -1,11 +1,9 @@
-import { ClusterError, isInvitationId } from '@cluster/interface'
+import { badRequest, ClusterError, isInvitationId } from '@cluster/interface'
 import { whyStranger } from '../http/anonymous.ts'
 import type { Credentials } from '../http/authentication.ts'
 import { isCrossSite } from '../http/csrf.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import type { Adapters } from './adapter-types.ts'
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 /** A token yields the cluster secret, so access to the API is not enough (docs/reference/security.md#who-can-create-a-join-token). */
 async function refusalOf({ raw, user, token }: RestRequest, credentials: Credentials): Promise<string | undefined> {

@@ -1,12 +1,10 @@
-import { ClusterError, errorText } from '@cluster/interface'
+import { badRequest, errorText } from '@cluster/interface'
 import type { BodySchema } from '@cluster/interface/api'
 import type * as z from 'zod'
 import { ZOD } from '../contract/body-zod.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 
 const BODY_LIMIT = 64 * 1024
-
-const badRequest = (why: string, cause?: unknown): ClusterError => new ClusterError('BAD_REQUEST', { why }, { cause })
 
 /** Reads a JSON body. Unknown keys and query parameters are rejected: an ignored expiry or limit would grant too much. */
 export async function bodyOf<Body extends z.ZodType>(

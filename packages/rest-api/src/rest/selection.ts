@@ -1,6 +1,6 @@
 import {
+  badRequest,
   type CidText,
-  ClusterError,
   errorText,
   isRecord,
   type PeerId,
@@ -45,8 +45,6 @@ export interface Selectable {
   /** Undefined if the pin never expires, or its expiry is unknown. */
   readonly expireAt?: UnixNanos | undefined
 }
-
-const badRequest = (why: string, cause?: unknown): ClusterError => new ClusterError('BAD_REQUEST', { why }, { cause })
 
 const limitOf = (query: Query): number => {
   const text = query.get('limit')

@@ -1,5 +1,6 @@
 import {
   type AccessToken,
+  badRequest,
   ClusterError,
   millisOf,
   parseTypedTime,
@@ -21,8 +22,6 @@ interface CommonBody {
   readonly label?: string | undefined
   readonly expires_at?: string | null | undefined
 }
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 /** Keeps an administrator's token from extending its own life through a new one. */
 function requireWeaker({ scopes, expiresAt = Number.POSITIVE_INFINITY }: TokenOptions, creator: AccessToken): void {

@@ -1,6 +1,6 @@
 import {
+  badRequest,
   type ChangeOptions,
-  ClusterError,
   isReservedKey,
   type Pin,
   type PinEdit,
@@ -17,8 +17,6 @@ import { applyBulkChange } from './apply.ts'
 import { withEdit } from './edit-claim.ts'
 import { cidsOf, storesOf } from './plain-pins.ts'
 import { chunksOf, type Plan } from './plan.ts'
-
-const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 /** Changes some options of the selected claims, as one operation (docs/internals/bulk.md#edits). */
 export function editPins(

@@ -7,6 +7,7 @@ import {
   callWhileResponsive,
 } from '@cluster/peer-kit/rpc'
 import { Channel, PEER_TIMEOUT_MS, unlessAborted, within } from '@cluster/runtime'
+import { refsOf } from '../store/stored-copies.ts'
 import { type SendDeps, type Store, storeOn } from './deps.ts'
 
 /** Batches in flight. They stay in memory, so that no destination depends on another. */
@@ -253,4 +254,3 @@ const isFound = (storing: Promise<void>): Promise<boolean> =>
   )
 
 const bytesOf = (blocks: readonly Block[]): number => blocks.reduce((sum, { data }) => sum + data.length, 0)
-const refsOf = (blocks: readonly Block[]) => blocks.map(({ cid, data }) => ({ cid, size: data.length }))
