@@ -56,7 +56,7 @@ export {
   PinTextReader,
   pinsOfBackup,
 } from '@cluster/pinset'
-export type { HistoryStores, SizeStore, StoredSize } from '@cluster/replica'
+export type { HistoryStores } from '@cluster/replica'
 export {
   Ballast,
   checkRepository,

@@ -15,7 +15,7 @@
  */
 
 export { AlertLog } from './alert-log.ts'
-export { Cached, costlyTtl } from './cached.ts'
+export { Cached } from './cached.ts'
 export { type CannotStore, cannotStore, cannotStoreReason } from './cannot-store.ts'
 export { catchUpBriefly } from './catch-up.ts'
 export {
@@ -38,7 +38,6 @@ export type {
   Caller,
   ClaimHandlers,
   ClaimStore,
-  PreparedWrite,
   Preparing,
   RequestStore,
   StepOptions,
@@ -107,7 +106,6 @@ export {
 } from './own-pins.ts'
 export { pinnedHere } from './pinned-here.ts'
 export { POLL_MAX_MS, POLL_WAIT_MS, PolledTasks, type PollOptions } from './polled-tasks.ts'
-export { keptPublication, sharingOf } from './published.ts'
 export { RAW, rootOwnersOf } from './root-owners.ts'
 export { decodeDagPb, isDagPb, isRaw, isSizedByRoot, sizeFromRoot } from './root-size.ts'
 export {

@@ -31,7 +31,6 @@ export type {
 export { Ballast, type DiskSpace, diskSpaceOf, releaseBallastToOpen } from './capacity/ballast.ts'
 export type { Capacity } from './capacity/capacity.ts'
 export { Reclaimer } from './capacity/reclaimer.ts'
-export type { SizeStore, StoredSize } from './capacity/size-store.ts'
 export {
   defaultReserve,
   isFull,
@@ -43,22 +42,21 @@ export {
   spaceOf,
 } from './capacity/space.ts'
 export type { SpaceReport } from './capacity/space-report.ts'
-export { FolderDisk, type StateDisk, spoolGuard } from './capacity/state-disk.ts'
+export { FolderDisk, type StateDisk } from './capacity/state-disk.ts'
 export { usableBytesOf } from './capacity/usable.ts'
-export { type CapacityPorts, createCapacity, type ReplicaCapacity } from './create-capacity.ts'
-export { createStorage, type ReplicaStorage, type StoragePorts } from './create-storage.ts'
+export { createCapacity, type ReplicaCapacity } from './create-capacity.ts'
+export { createStorage, type ReplicaStorage } from './create-storage.ts'
 export type { UndoDeps } from './history/deps.ts'
 export { formerPin, type StoredEntry } from './history/entry.ts'
+export { migrateTrash } from './history/former-trash.ts'
 export { type GracePeriod, isStartedBy } from './history/grace-periods.ts'
-export { type AutoGcState, History, type HistoryDeps } from './history/history.ts'
+export { type AutoGcState, History } from './history/history.ts'
 export { HistoryMaintenance } from './history/maintenance.ts'
 export { purgeAll, purgeHere } from './history/purge.ts'
 export { completeHistory, formerPins } from './history/queries.ts'
 export {
   type HistoryStores,
-  levelHistoryStores,
   memoryHistoryStores,
-  plansIn,
   type TemporaryStore,
 } from './history/stores.ts'
 export { historyPage } from './history/sync.ts'

@@ -22,7 +22,6 @@ import {
   catchUpIfNew,
   isPast,
   isRequested,
-  keptPublication,
   laterExpiry,
   logPinned,
   markedMetadata,
@@ -36,6 +35,7 @@ import {
 import { isPart } from '@cluster/pinset'
 import { checkNewLink } from '@cluster/publishing'
 import type { WriteDeps } from './deps.ts'
+import { keptPublication } from './published.ts'
 import { assertNoRecord } from './record-pins.ts'
 
 export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterError('PIN_INVALID', { why })

@@ -1,9 +1,6 @@
 import { ClusterError, formatBytes, type Logger, type PeerId, type Startable } from '@cluster/interface'
 import { Ballast, type BallastDeps, type DiskSpace, diskSpaceOf } from './ballast.ts'
 
-/** What a bulk request may spool even below the reserve, so that thousands of unpins still get through. */
-const SPOOL_ALLOWANCE = 1_000_000
-
 /** The disk with the log and the pinset. Below its reserve, only what frees space may be written. */
 export interface StateDisk {
   /** Describes the shortage and its remedy. Undefined while the disk has room. */
@@ -16,15 +13,6 @@ export interface StateDisk {
 export function assertStateRoom({ self, stateDisk }: { self: PeerId; stateDisk?: StateDisk | undefined }): void {
   const shortage = stateDisk?.shortage
   if (shortage !== undefined) throw new ClusterError('PEER_FULL', { why: `peer ${self} is full: ${shortage}` })
-}
-
-/** Returns a function for one bulk request to call before each write to its temporary store. */
-export function spoolGuard(assertRoom: () => void): (bytes: number) => void {
-  let spooled = 0
-  return (bytes) => {
-    spooled += bytes
-    if (spooled > SPOOL_ALLOWANCE) assertRoom()
-  }
 }
 
 /** Watches the disk of a data directory, and keeps its ballast. */

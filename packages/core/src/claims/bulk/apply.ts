@@ -16,13 +16,12 @@ import {
 import type { Caller, ClaimStore, Preparing, Step, StepOptions } from '@cluster/peer-kit'
 import { assertWritable, formatOperation, logBulkChange, newOperation } from '@cluster/peer-kit'
 import { goMembers } from '@cluster/peer-kit/rpc'
-import { spoolGuard } from '@cluster/replica'
 import { pause } from '@cluster/runtime'
 import type { BulkDeps } from '../deps.ts'
 import { alignShards } from '../shards/replication.ts'
 import { prepareEdit } from './edit-claim.ts'
 import { PlainPins } from './plain-pins.ts'
-import { BATCH_WEIGHT_MAX, PHASES, Plan, weightOf } from './plan.ts'
+import { BATCH_WEIGHT_MAX, PHASES, Plan, spoolGuard, weightOf } from './plan.ts'
 import { ShardCheck } from './shard-check.ts'
 
 /** The number of concurrent writes, for those that cannot be part of a batch. */

@@ -11,10 +11,9 @@ import {
 import type { Caller, Step } from '@cluster/peer-kit'
 import { assertWritable, isCommand, SINGLE_COMMANDS } from '@cluster/peer-kit'
 import { CidSet } from '@cluster/pinset'
-import { spoolGuard } from '@cluster/replica'
 import type { BulkDeps } from '../deps.ts'
 import { BulkOperation } from './apply.ts'
-import { BATCH_MAX, BATCH_WEIGHT_MAX, weightOf } from './plan.ts'
+import { BATCH_MAX, BATCH_WEIGHT_MAX, spoolGuard, weightOf } from './plan.ts'
 import { ReadAhead } from './read-ahead.ts'
 
 /**

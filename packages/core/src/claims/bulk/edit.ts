@@ -10,9 +10,10 @@ import {
   type RestoredPin,
   rulesOf,
 } from '@cluster/interface'
-import { type Caller, type Claim, isPast, type Step, sharingOf } from '@cluster/peer-kit'
+import { type Caller, type Claim, isPast, type Step } from '@cluster/peer-kit'
 import type { BulkDeps } from '../deps.ts'
 import { withFactors } from '../pin.ts'
+import { sharingOf } from '../published.ts'
 import { applyBulkChange } from './apply.ts'
 import { withEdit } from './edit-claim.ts'
 import { cidsOf, storesOf } from './plain-pins.ts'

@@ -44,6 +44,18 @@ export function* chunksOf<T>(items: Iterable<T>): Generator<readonly T[]> {
   yield chunk
 }
 
+/** What a bulk request may spool even below the reserve, so that thousands of unpins still get through. */
+const SPOOL_ALLOWANCE = 1_000_000
+
+/** Returns a function for one bulk request to call before each write to its temporary store. */
+export function spoolGuard(assertRoom: () => void): (bytes: number) => void {
+  let spooled = 0
+  return (bytes) => {
+    spooled += bytes
+    if (spooled > SPOOL_ALLOWANCE) assertRoom()
+  }
+}
+
 function phaseOf({ change, pin, record }: Step): Phase {
   if (change === 'keep') return 'kept'
   if (change === 'remove') return pin.type === PinType.meta ? 'sharded removals' : 'removals'

@@ -13,14 +13,13 @@ import {
 } from '@cluster/interface'
 import { type Administrator, type Claim, type ClaimStore, ownPins, type Step, stepOf } from '@cluster/peer-kit'
 import { backupText, decodePinRecord, differencesOf, isPart, needsOf, pinsOfBackup, withNeeds } from '@cluster/pinset'
-import { spoolGuard } from '@cluster/replica'
 import type { BulkDeps } from '../deps.ts'
 import { applyBulkChange } from './apply.ts'
 import { asRestored, stepsKeepingLinks, stepsToRestore } from './former-claim.ts'
 import { addsLink, planLinks, showsUse } from './lost-links.ts'
 import { mergerOf } from './merge.ts'
 import { PlainPins } from './plain-pins.ts'
-import { Plan } from './plan.ts'
+import { Plan, spoolGuard } from './plan.ts'
 
 /** Streams a backup of the pinset. The backup includes every write that was acknowledged before this call. */
 export async function* backupOf(deps: BulkDeps, options: AbortOptions = {}): AsyncGenerator<string> {

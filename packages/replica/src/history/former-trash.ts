@@ -8,8 +8,9 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { DataFolder } from '@cluster/interface'
 import type { Level } from '@cluster/pinset'
-import { History, type HistoryDeps, levelHistoryStores, plansIn } from '@cluster/replica'
 import * as z from 'zod'
+import { History, type HistoryDeps } from './history.ts'
+import { levelHistoryStores, plansIn } from './stores.ts'
 
 /** Sorts before every CID. */
 const META_KEY = Buffer.from('!')
