@@ -44,7 +44,6 @@ export type {
   Update,
 } from './claims/store.ts'
 export { DAG_READ_TIMEOUT_MS, linksOf, mayBeTopOnly, nodesAmong, partsOf } from './cluster-dag.ts'
-export { isBulkOperation, SINGLE_COMMANDS } from './commands.ts'
 export {
   assertWritable,
   missingCapability,
@@ -81,12 +80,14 @@ export { listWithVersions, type NamedPinDeps, showAllNames, showNames } from './
 export {
   asOperation,
   formatOperation,
+  isBulkOperation,
   isCommand,
   newOperation,
   type Operation,
   type OperationDeps,
   operationId,
   parseOperation,
+  SINGLE_COMMANDS,
 } from './operation.ts'
 export {
   alsoRequestedBy,

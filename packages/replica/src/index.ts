@@ -18,16 +18,12 @@
 
 export { checkRepository, recordRepository } from './adoption/repository.ts'
 export type { Orphans } from './adoption/store.ts'
-export type {
-  BlockReader,
-  BlockSender,
-  BlockStore,
-  Pulling,
-  Receipt,
-  ReplicaChecker,
-  Transfer,
-  Vacancies,
-} from './blocks/index.ts'
+export type { ReplicaChecker } from './blocks/check/checker.ts'
+export type { BlockReader, Pulling } from './blocks/read/reader.ts'
+export type { Receipt, Vacancies } from './blocks/send/destination-set.ts'
+export type { BlockSender } from './blocks/send/sender.ts'
+export type { Transfer } from './blocks/send/transfer.ts'
+export type { BlockStore } from './blocks/store/store.ts'
 export { Ballast, type DiskSpace, diskSpaceOf, releaseBallastToOpen } from './capacity/ballast.ts'
 export type { Capacity } from './capacity/capacity.ts'
 export { Reclaimer } from './capacity/reclaimer.ts'

@@ -6,14 +6,25 @@ import {
   type ConsensusSession,
   type DataFolder,
   errorText,
+  type Logger,
   type PeerId,
   type Startable,
 } from '@cluster/interface'
 import { ipfsPortOf } from '@cluster/peer-kit/ipfs'
 import { createRemotePeers, MemberReleases, peerHandlers, withReleases } from '@cluster/peer-kit/rpc'
-import { checkRepository, FolderDisk, recordRepository, releaseBallastToOpen, type StateDisk } from '@cluster/replica'
+import {
+  checkRepository,
+  FolderDisk,
+  MemoryLedger,
+  type ReplicaStores,
+  recordRepository,
+  releaseBallastToOpen,
+  replicaStoresIn,
+  type StateDisk,
+} from '@cluster/replica'
 import { metricCodec } from '@cluster/rpc'
 import { Stops, silentLogger, systemClock, systemRandom, unlessAborted, Workers } from '@cluster/runtime'
+import { jsonFilesIn } from '@cluster/runtime/files'
 import { failingWorkers } from '../status/failing-workers.ts'
 import { type AssembledPeer, assemblePeer } from './assemble.ts'
 import { credentialPolicyOf } from './credentials.ts'
@@ -25,11 +36,10 @@ import { Lifecycle } from './lifecycle.ts'
 import { migrate } from './migrations.ts'
 import { type ClusterNetwork, standaloneNetwork } from './network.ts'
 import { refuseOldCluster, withoutOldPeers, withoutOldSenders } from './old-peers.ts'
-import type { PeerPorts } from './peer-adapters.ts'
+import type { PeerAdapters, PeerPorts } from './peer-adapters.ts'
 import { PeerFacts } from './peer-facts.ts'
 import type { ConsensusContext, ConsensusFactory, PeerOptions } from './peer-options.ts'
 import { replicationGuard } from './releases.ts'
-import { storesIn } from './stores.ts'
 import { WebhooksSlot } from './webhooks-slot.ts'
 
 /** What `@cluster/webhooks` needs from a peer, besides its API and its session. */
@@ -243,6 +253,15 @@ async function open<Session extends ConsensusSession>(
   const facts = new PeerFacts({ ipfs: options.ipfs, freeBytes, stateFolder: folder?.path, clock })
   const offered = { ...context, version: ports.version, folder: options.folder, facts, webhooks }
   return { opened, policy, provider, offered }
+}
+
+type Stores = ReplicaStores & Pick<PeerAdapters, 'files' | 'blockIndexFolder'>
+
+/** The stores that belong to one pinset. They are in the provider's directory, so that they are replaced with it. */
+function storesIn(folder: DataFolder | undefined, deps: { clock: Clock; logger: Logger }): Stores {
+  if (folder === undefined) return { ledger: new MemoryLedger() }
+  const { path } = folder
+  return { ...replicaStoresIn(folder, deps), files: jsonFilesIn(path), blockIndexFolder: join(path, 'block-index') }
 }
 
 function pubsubFactory(

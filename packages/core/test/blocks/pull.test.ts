@@ -3,7 +3,7 @@ import { pause } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import type { WantedRun } from '../../../peer-kit/src/rpc/pull.ts'
-import { BlockReader } from '../../../replica/src/blocks/index.ts'
+import { BlockReader } from '../../../replica/src/blocks/read/reader.ts'
 import { dagAt } from '../../src/content/files.ts'
 import { blocks, bytesOf, file, put } from '../support/dags.ts'
 

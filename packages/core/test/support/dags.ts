@@ -1,7 +1,7 @@
 import { type Clock, ClusterError } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { BlockReader } from '../../../replica/src/blocks/index.ts'
+import { BlockReader } from '../../../replica/src/blocks/read/reader.ts'
 import { blocks } from '../../../replica/test/support/dags.ts'
 import { dagAt } from '../../src/content/files.ts'
 

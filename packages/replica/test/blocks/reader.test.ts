@@ -1,7 +1,7 @@
 import { type BlockRun, ClusterError, pinOf } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
-import { BlockReader } from '../../src/blocks/index.ts'
+import { BlockReader } from '../../src/blocks/read/reader.ts'
 import { completeFake } from '../support/connector.ts'
 import { leaf } from '../support/dags.ts'
 
