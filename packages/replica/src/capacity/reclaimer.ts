@@ -37,13 +37,19 @@ export class Reclaimer implements Startable {
   #notBefore = Number.NEGATIVE_INFINITY
   /** Separate from `#notBefore`, so that a routine collection never delays one that a full disk needs. */
   #routineNotBefore = Number.NEGATIVE_INFINITY
+  #routine: Promise<unknown> | undefined
   #isStopped = false
   #saved: Promise<void> = Promise.resolve()
 
   constructor(deps: ReclaimerDeps) {
     this.#deps = deps
     const intervalMs = () => this.#afterPause(this.#intervalMs)
-    this.#loop = deps.workers.add({ name: 'collecting garbage', intervalMs, run: (signal) => this.#run(signal) })
+    this.#loop = deps.workers.add({
+      name: 'collecting garbage',
+      logger: deps.logger,
+      intervalMs,
+      run: (signal) => this.#run(signal),
+    })
     deps.capacity.garbage.onWanted(() => {
       this.#save(true)
       this.#loop.runIn(this.#afterPause(DEBOUNCE_MS))
@@ -93,10 +99,12 @@ export class Reclaimer implements Startable {
 
   async #collectDue(signal: AbortSignal): Promise<void> {
     const { capacity, content, clock, logger } = this.#deps
-    if (clock.monotonic() < this.#routineNotBefore) return
+    // A rest after a failure must not count as a success.
+    if (clock.monotonic() < this.#routineNotBefore) return void (await this.#routine)
     using work = new Stopwatch(clock)
     try {
-      await content.collectUnattended({ signal, isFull: false })
+      this.#routine = content.collectUnattended({ signal, isFull: false })
+      await this.#routine
     } finally {
       this.#routineNotBefore = clock.monotonic() + PAUSE_FACTOR * work.read()
     }
