@@ -65,8 +65,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edits: [
       {
         file: 'holdings/observed.ts',
-        right: 'if (isConfirmed(state)) all.push',
-        wrong: "if (state !== 'unknown' && isAllocatedTo(pin, name)) all.push",
+        right: 'if (isConfirmed(state)) add(',
+        wrong: "if (state !== 'unknown' && isAllocatedTo(pin, name)) add(",
       },
     ],
   },
