@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { createRemotePeers, rpcHandlers } from '@cluster/core'
+import { createRemotePeers, peerHandlers } from '@cluster/core'
 import { defaultPubSubConfig } from '@cluster/host'
 import { ClusterError, type PeerId, type PeerInfo } from '@cluster/interface'
 import { RAFT_PROTOCOL } from '@cluster/raft'
@@ -86,7 +86,7 @@ it('a peer that is still starting reports that for every call', async () => {
   const starting = () => {
     throw new ClusterError('STARTING', {})
   }
-  const rpc = target.network.serve({ handlers: rpcHandlers(starting), isTrusted: starting })
+  const rpc = target.network.serve({ handlers: peerHandlers(starting), isTrusted: starting })
   await rpc.start()
   onTestFinished(() => rpc.stop())
   expect(String(await contact(target).catch((err: unknown) => err))).toContain(

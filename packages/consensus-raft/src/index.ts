@@ -30,12 +30,6 @@ export { importRecords, withoutAccounts } from './log/import-records.ts'
 export { decodeLogOp, encodeLogOp, type LogOp } from './log/log-op.ts'
 export { linesWithLogTail } from './log/log-tail.ts'
 export { type ApplyOutcome, PinState } from './log/pin-state.ts'
-export {
-  decodeLogStatus,
-  encodeLogStatus,
-  type LogStatusHandler,
-  type RequestLogStatus,
-} from './membership/log-status.ts'
 export { RaftProvider } from './provider.ts'
 export { CommitWatch, type HeardCommit } from './session/commit-watch.ts'
 export { Membership, type MembershipDeps, type Waiting } from './session/membership.ts'

@@ -40,7 +40,7 @@ export { divergedError } from '@cluster/interface'
 export type { ClusterSettings } from '@cluster/peer-kit'
 export { withLinkOf } from '@cluster/peer-kit'
 export type { RemotePeers } from '@cluster/peer-kit/rpc'
-export { createRemotePeers, type PeerMethods, peerMethods } from '@cluster/peer-kit/rpc'
+export { createRemotePeers, type PeerMethods, peerHandlers, peerMethods } from '@cluster/peer-kit/rpc'
 export {
   accountLineOf,
   ChangeFeed,
@@ -90,7 +90,6 @@ export type { ClusterNetwork, RpcService } from './node/network.ts'
 export type { PeerAdapters, PeerSettings } from './node/peer-adapters.ts'
 export { type IpfsFacts, PeerFacts } from './node/peer-facts.ts'
 export type { ConsensusContext, ConsensusFactory, PeerOptions } from './node/peer-options.ts'
-export { rpcHandlers } from './node/raft-rpc.ts'
 export { checkClusterKeys, clusterKeys, clusterSettingsOf } from './node/section.ts'
 export type { Peer, PeerContext } from './node/start-peer.ts'
 export { storedLines } from './node/stored-lines.ts'

@@ -1,4 +1,4 @@
-import { createPeer, createRemotePeers, defaultSettings, type Peer, rpcHandlers } from '@cluster/core'
+import { createPeer, createRemotePeers, defaultSettings, type Peer, peerHandlers } from '@cluster/core'
 import { ClusterError, type PeerId, PinType, pinOf } from '@cluster/interface'
 import { MemoryLogger, SeededRandom } from '@cluster/testkit'
 import { expect, onTestFinished, test } from 'vitest'
@@ -26,7 +26,7 @@ async function threePeers(nodes: readonly FakeIpfs[]) {
       const local = running.get(peer)?.local
       if (local === undefined) throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
       return Reflect.get(
-        rpcHandlers(() => local),
+        peerHandlers(() => local),
         name,
       )
     }

@@ -27,7 +27,7 @@ import { callWhileResponsive } from '@cluster/peer-kit/rpc'
 import { CidSet } from '@cluster/pinset'
 import type { ControlledTracker, ReplicaChecker } from '@cluster/replica'
 import { callAll, pause } from '@cluster/runtime'
-import type { AdminStates, OwnIdentity, PeerNames } from '../membership/peers/index.ts'
+import type { OwnIdentity, PeerNames } from '../membership/peers/index.ts'
 import { countOf } from './observed.ts'
 import type { Holdings } from './service.ts'
 
@@ -43,7 +43,6 @@ export interface VerifyDeps extends NamedPinDeps {
   readonly remote: Pick<RemotePeers, 'verify' | 'version'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
   readonly holdings: Pick<Holdings, 'survey'>
-  readonly adminStates: Pick<AdminStates, 'peers'>
   readonly random: Random
   readonly clock: Clock
 }

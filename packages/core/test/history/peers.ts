@@ -1,4 +1,5 @@
 import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
+import { peerHandlers } from '@cluster/peer-kit/rpc'
 import { MemoryDisk, MemoryNetwork, MemoryStorage } from '@cluster/raft'
 import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
 import { onTestFinished } from 'vitest'
@@ -9,7 +10,6 @@ import { MemoryLedger } from '../../../replica/src/tracker/memory-ledger.ts'
 import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { defaultSettings } from '../../src/node/default-settings.ts'
 import type { PeerSettings } from '../../src/node/peer-adapters.ts'
-import { rpcHandlers } from '../../src/node/raft-rpc.ts'
 import { memoryStores } from '../../src/testing/index.ts'
 import { type ComposedPeer, composePeer } from '../support/compose.ts'
 import { jsonMetrics, PEERS } from '../support/world.ts'
@@ -149,7 +149,7 @@ export class Peers {
       if (local === undefined || this.blocked.has(name))
         throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
       if (this.unknown.has(name)) throw new ClusterError('RPC_NOT_AUTHORIZED', { method: name })
-      const handlers: Record<string, unknown> = rpcHandlers(() => local)
+      const handlers: Record<string, unknown> = peerHandlers(() => local)
       return handlers[name] as Handler
     }
     const context = ({ signal = new AbortController().signal }: AbortOptions = {}) => ({ from, signal })

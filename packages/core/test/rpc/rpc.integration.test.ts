@@ -1,6 +1,5 @@
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
-import type { LogStatusHandler, RequestLogStatus } from '@cluster/consensus-raft'
 import type { LogOptions, PeerAnswers, PeerOverview } from '@cluster/interface'
 import {
   type Block,
@@ -23,11 +22,18 @@ import type { Libp2p } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import {
+  decodeLogStatus,
+  encodeLogStatus,
+  type LogStatusHandler,
+  type RequestLogStatus,
+} from '../../../consensus-raft/src/membership/log-status.ts'
 import type { HistoryRequest } from '../../../peer-kit/src/rpc/history.ts'
 import { peerMethods } from '../../../peer-kit/src/rpc/methods.ts'
 import type { AgedMetric, MetricWatch } from '../../../peer-kit/src/rpc/metric-table.ts'
 import type { LocalPeer, RemotePeers } from '../../../peer-kit/src/rpc/remote-peers.ts'
 import type { ReportChunk, ReportRequest } from '../../../peer-kit/src/rpc/replica-report.ts'
+import { peerHandlers } from '../../../peer-kit/src/rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
 import type {
   BatchMessage,
@@ -37,7 +43,6 @@ import type {
   UploadRoots,
 } from '../../../peer-kit/src/rpc/uploads.ts'
 import { cidOf, PEERS } from '../../../pinset/test/samples.ts'
-import { requestLogStatus, rpcHandlers } from '../../src/node/raft-rpc.ts'
 
 const info = (id: PeerId): PeerInfo => ({
   id,
@@ -370,15 +375,16 @@ describe('peer RPC', () => {
     const client = (speaks: (peer: PeerId, protocol: string) => boolean) =>
       new RpcClient({ methods: peerMethods, protocol, openStream, clock: systemClock, speaks })
     remote = createRemotePeers(client(() => true))
-    ask = requestLogStatus(client(() => true))
+    const asking = client(() => true)
+    ask = async (peer, own) => decodeLogStatus(await asking.call(peer, 'Consensus.Standing', encodeLogStatus(own)))
     remoteOfGo = createRemotePeers(client((_, each) => each === protocol))
     remoteOfEarly = createRemotePeers(client(() => false))
     // The server is shared by all tests, so it looks up `local` on each call: every test assigns its own
     // `RecordingPeer`.
-    const handlers = rpcHandlers(
+    const handlers = peerHandlers(
       // It need not answer the calls of operations that no test makes.
       () => local as LocalPeer,
-      (from, theirs) => tell(from, theirs),
+      { handshake: (from, theirs) => encodeLogStatus(tell(from, decodeLogStatus(theirs))) },
     )
     server = new RpcServer({
       libp2p: callee,

@@ -3,6 +3,7 @@ import type { AbortOptions, MultiaddrText, PeerId } from '@cluster/interface'
 import { ClusterError } from '@cluster/interface'
 import { peerFromBytes } from '@cluster/interface/forms'
 import type { PeerHealthFacts } from '@cluster/interface/health'
+import { peerHandlers } from '@cluster/peer-kit/rpc'
 import { unlessAborted } from '@cluster/runtime'
 import { MemoryLogger, SeededRandom, settle } from '@cluster/testkit'
 import { type PeerMethods, peerMethods } from '../../../peer-kit/src/rpc/methods.ts'
@@ -18,7 +19,6 @@ import type { PubSub } from '../../src/membership/monitor/pubsub.ts'
 import type { Cluster } from '../../src/node/cluster.ts'
 import { createPeer } from '../../src/node/create-peer.ts'
 import type { PeerOptions } from '../../src/node/peer-options.ts'
-import { rpcHandlers } from '../../src/node/raft-rpc.ts'
 import type { Parts } from '../../src/node/wiring/wire.ts'
 import { MemoryConsensus, type ProviderOptions } from './memory-consensus.ts'
 
@@ -274,7 +274,7 @@ export class World extends MemoryConsensus {
       const callee = this.peers.get(peer)?.deps
       const isRefused = callee?.consensus.sync && peerMethods[name].access !== 'open' && !callee.peerSet.isTrusted(self)
       if (isRefused && this.isLinked(self, peer)) throw new ClusterError('RPC_NOT_AUTHORIZED', { method: name })
-      const ofPeer = handlers.get(peer) ?? rpcHandlers(() => reach(peer))
+      const ofPeer = handlers.get(peer) ?? peerHandlers(() => reach(peer))
       handlers.set(peer, ofPeer)
       return Reflect.get(ofPeer, name)
     }

@@ -29,7 +29,7 @@ const FORMER_MEMBER_MS = 7 * 24 * 3_600_000
 const SHARED_MAX = 400
 
 const time = z.number().int().nonnegative()
-export const adminRecord = z.object({
+const adminRecord = z.object({
   peer: z.string().min(1).max(128),
   what: z.enum(KINDS),
   /** When the record expires, in Unix milliseconds. It is 0 if an operator has ended the state early. */

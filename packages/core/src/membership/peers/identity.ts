@@ -99,7 +99,7 @@ export class OwnIdentity {
 }
 
 /** Whether other machines may reach this address: DNS names and IP addresses, but not loopback and link-local ones. */
-export const isPublicAddress = (address: MultiaddrText): boolean => {
+const isPublicAddress = (address: MultiaddrText): boolean => {
   const [, protocol = '', host = ''] = address.split('/')
   if (protocol.startsWith('dns')) return true
   if (protocol === 'ip4') return !/^(0\.0\.0\.0$|127\.|169\.254\.|2(2[4-9]|[3-5]\d)\.)/.test(host)

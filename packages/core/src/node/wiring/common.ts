@@ -50,7 +50,6 @@ export interface CommonParts extends Opened, Shared {
   readonly peerSet: PeerSet
   readonly members: () => readonly PeerId[]
   readonly others: () => readonly PeerId[]
-  readonly divergence: ConsensusSession['divergence']
   /** Whether this peer keeps a connection to another, but has none right now. */
   readonly isDisconnected: (peer: PeerId) => boolean
   readonly gate: ReadGate
@@ -102,7 +101,6 @@ export function wireCommon({ ports, config, opened }: CommonInputs): CommonParts
     workers,
     peerSet,
     members,
-    divergence,
     gate,
     pinset,
     gatedPinset: new GatedState(pinset, gate),

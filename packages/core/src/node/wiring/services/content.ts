@@ -60,7 +60,6 @@ export function wireContent(
       policy,
       peerSet,
       identity,
-      adminStates,
       peerNames,
       checker,
       holdings,
