@@ -17,6 +17,7 @@ import {
   pinOf,
 } from '@cluster/interface'
 import { levelStores } from '@cluster/pinset'
+import { Workers } from '@cluster/runtime'
 import { eventually, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { cidOf, PEERS, pinEntry, unpinEntry } from '../../../consensus-raft/test/commands.ts'
@@ -136,6 +137,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
       policy,
       ...config,
       ...adapters,
+      workers: new Workers(adapters),
       store: { ...store, ...options.store },
       others: () => [OTHER],
       clusterId: () => clusterId,
@@ -384,7 +386,7 @@ it('an interrupted pass is resumed at the next start, and later starts list no p
   await peer.leaveAfter(BEFORE)
   const saveOrphans = () => Promise.reject(new ClusterError('DISK_FAILED', { file: 'orphans.txt', why: 'full' }))
   await peer.start([...BEFORE, a], { store: { saveOrphans } })
-  await peer.until(() => peer.said().includes('cannot scan IPFS for pins that this peer created earlier'))
+  await peer.until(() => peer.said().includes('a periodic task failed'))
   expect(peer.held()).toEqual([a, b, c])
 
   await peer.start([])

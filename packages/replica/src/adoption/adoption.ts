@@ -8,11 +8,10 @@ import type {
   StateChange,
   StateReader,
 } from '@cluster/interface'
-import { isIpfsUnreachable } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import { CidSet } from '@cluster/pinset'
-import { alertOf, callAll, pause, unlessAborted } from '@cluster/runtime'
+import { alertOf, callAll, type Loop, pause, unlessAborted, type Workers } from '@cluster/runtime'
 import { isPin, Ledger } from '../tracker/ledger.ts'
 import type { StatePinTracker } from '../tracker/pin-tracker.ts'
 import { presumeWanted } from '../tracker/sweep.ts'
@@ -42,6 +41,7 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
   readonly tracker: Pick<StatePinTracker, 'hasCompared' | 'verify'>
   /** Whether the pinset may have lost a write that no other peer would bring back. */
   readonly mayHaveLostWrites?: () => boolean
+  readonly workers: Workers
   readonly logger: Logger
 }
 
@@ -62,7 +62,8 @@ export class Adoption implements Startable, Orphans {
   /** Orphans that have entered the pinset, and that the saved list may still have. */
   readonly #repinned = new CidSet()
   readonly #scanned = Promise.withResolvers<void>()
-  #due = Promise.withResolvers<void>()
+  /** Whether another scan is needed. */
+  #isDue = true
   /** Set once orphans have been found. */
   #alert: Alert | undefined
   /**
@@ -70,7 +71,8 @@ export class Adoption implements Startable, Orphans {
    * even if the scan fails later.
    */
   #hasNewEntries = false
-  #running: Promise<void> | undefined
+  #loop: Loop | undefined
+  #unsubscribe = () => {}
 
   constructor(deps: AdoptionDeps) {
     this.#deps = deps
@@ -87,7 +89,7 @@ export class Adoption implements Startable, Orphans {
       // A private repository may be an old copy, in which nobody else would see the pins that were removed since.
       if (stage === 'done' && ipfs.isPrivate()) stage = 'named'
       if (stage === 'done' && !mayHaveLostWrites?.()) this.#scanned.resolve()
-      else this.#running = this.#run(stage)
+      else this.#beginScans(stage)
       if (stage === 'former') await this.#inheritLeases()
     } catch (err) {
       logger.error('cannot scan IPFS for pins that this peer created earlier; will retry at the next start', { err })
@@ -96,8 +98,9 @@ export class Adoption implements Startable, Orphans {
 
   async stop(): Promise<void> {
     this.#stopped.abort()
-    this.#due.resolve()
-    await this.#running
+    this.#unsubscribe()
+    await this.#loop?.stop()
+    this.#orphans.clear()
     // The next start would take a CID that has been pinned and unpinned since the last scan for an orphan again.
     if (this.#repinned.size > 0)
       await this.#deps.store
@@ -136,40 +139,40 @@ export class Adoption implements Startable, Orphans {
       await Promise.all(entries.map(([cid, entry]) => ledger.set(cid, entry)))
   }
 
-  async #run(first: AdoptionStage): Promise<void> {
-    const { state, tracker, clock, logger } = this.#deps
-    const { signal } = this.#stopped
-    const unsubscribe = state.onChange((changes) => {
+  #beginScans(first: AdoptionStage): void {
+    const { state, tracker, policy, workers, clock } = this.#deps
+    let stage = first
+    const run = async (signal: AbortSignal) => {
+      // Wait until the tracker has compared the pinset with IPFS at startup. If this peer replaces a Go peer, the
+      // tracker takes over that peer's IPFS pins, but only while the ledger is empty. The scan below would add
+      // entries to the ledger.
+      while (!tracker.hasCompared) await pause(clock, POLL_MS, signal)
+      await policy.sync.whenSynced({ signal })
+      this.#isDue = false
+      stage = await this.#pass(stage, signal)
+      this.#scanned.resolve()
+      if (stage !== 'done') return undefined
+      this.#unsubscribe()
+      this.#orphans.clear()
+      return Number.POSITIVE_INFINITY
+    }
+    const loop = workers.add({
+      name: 'scanning IPFS for earlier pins',
+      intervalMs: () => (this.#isDue ? PASS_INTERVAL_MS : Number.POSITIVE_INFINITY),
+      retryMs: () => PASS_INTERVAL_MS,
+      run,
+    })
+    this.#loop = loop
+    this.#unsubscribe = state.onChange((changes) => {
       for (const change of changes) {
         const isRepinned = change.type === 'pin' && this.#orphans.has(change.pin.cid)
         if (isRepinned) this.#repinned.add(change.pin.cid)
-        if (isRepinned || change.type === 'replaced') this.#due.resolve()
+        if (this.#isDue || !(isRepinned || change.type === 'replaced')) continue
+        this.#isDue = true
+        loop.runIn(PASS_INTERVAL_MS)
       }
     })
-    let isFailing = false
-    for (let stage = first; !signal.aborted; ) {
-      try {
-        // Wait until the tracker has compared the pinset with IPFS at startup. If this peer replaces a Go peer, the
-        // tracker takes over that peer's IPFS pins, but only while the ledger is empty. The scan below would add
-        // entries to the ledger.
-        while (!tracker.hasCompared) await pause(clock, POLL_MS, signal)
-        await this.#deps.policy.sync.whenSynced({ signal })
-        this.#due = Promise.withResolvers()
-        stage = await this.#pass(stage, signal)
-        this.#scanned.resolve()
-        isFailing = false
-        if (stage === 'done') break
-        if (!signal.aborted) await this.#due.promise
-      } catch (err) {
-        if (!signal.aborted && !isFailing && !isIpfsUnreachable(err))
-          logger.warn('cannot scan IPFS for pins that this peer created earlier; retrying', { err })
-        isFailing = true
-      }
-      // Ignore the error: `pause` rejects only when this task is stopped, which also ends the loop.
-      await pause(clock, PASS_INTERVAL_MS, signal).catch(() => undefined)
-    }
-    unsubscribe()
-    this.#orphans.clear()
+    loop.trigger()
   }
 
   /**
