@@ -58,7 +58,12 @@ export class HeadExchange {
     this.#awaited = new Set([deps.self, ...deps.expected])
     this.#waiting = new Set(deps.hasFormerData && !deps.wasSyncedBefore ? [] : [deps.self])
     this.#aloneSince = this.#overhearingSince = clock.monotonic()
-    this.loop = workers.add({ name: 'asking for heads', intervalMs: POLL_MS, run: (signal) => this.#poll(signal) })
+    this.loop = workers.add({
+      name: 'asking for heads',
+      logger: deps.logger,
+      intervalMs: POLL_MS,
+      run: (signal) => this.#poll(signal),
+    })
     if (deps.expected.length === 0) deps.sync.expectNoHeads()
   }
 

@@ -47,6 +47,7 @@ export class Neighbours {
     this.#toJoin.delete(deps.self)
     this.loop = workers.add({
       name: 'connecting to peers',
+      logger: deps.logger,
       intervalMs: INTERVAL_MS,
       run: (signal) => this.#run(signal),
     })

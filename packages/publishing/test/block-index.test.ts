@@ -58,6 +58,7 @@ function setUp(...roots: CID[]) {
           indexFolder: folder,
           clock,
           workers: new Workers({ clock, logger }),
+          logger,
         },
         served,
       )

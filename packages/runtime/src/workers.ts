@@ -26,9 +26,9 @@ export class Workers implements Startable {
     return group
   }
 
-  /** Adds a worker. It first runs when it is triggered, or at `start`. */
-  add(options: Omit<LoopOptions, keyof Platform>): Loop {
-    const loop = new Loop({ ...options, ...this.#platform }, this)
+  /** Adds a worker. It first runs when it is triggered, or at `start`. With a `logger`, its errors go to that subsystem. */
+  add(options: Omit<LoopOptions, keyof Platform> & { readonly logger?: Logger }): Loop {
+    const loop = new Loop({ ...this.#platform, ...options }, this)
     this.#loops.add(loop)
     return loop
   }

@@ -67,6 +67,7 @@ export class Deliverer {
     setMaxListeners(0, this.#stopping.signal)
     this.#loop = options.workers.add({
       name: 'delivering webhooks',
+      logger: options.logger,
       intervalMs: IDLE_MS,
       run: (signal) => this.#round(signal),
     })

@@ -87,7 +87,7 @@ export class Dispatcher {
       await this.#alerts.update(await deps.conditions({ signal }), { signal })
     }
     const intervalMs = () => Math.min(ALERT_INTERVAL_MS.max, Math.max(ALERT_INTERVAL_MS.min, this.#delayMs / 6))
-    this.#loop = deps.workers.add({ name: 'checking for alerts', intervalMs, run })
+    this.#loop = deps.workers.add({ name: 'checking for alerts', logger: deps.logger, intervalMs, run })
   }
 
   /** Calls must not overlap. An endpoint keeps its queues for as long as its URL stays the same. */

@@ -140,7 +140,7 @@ export class MembershipPoller {
       const answers = await poll(successors, (peer) => this.#peersetOf(peer, PEER_TIMEOUT_MS, signal))
       if (verdictOf({ self, members: successors, successors, answers }).type === 'removed') local.confirmRemoved()
     }
-    return workers.add({ name: 'checking whether this peer was removed', intervalMs, run })
+    return workers.add({ name: 'checking whether this peer was removed', logger: this.#deps.logger, intervalMs, run })
   }
 
   /** While there is no leader, asks the members for their log status, and logs advice if an operator must intervene. */
@@ -157,7 +157,12 @@ export class MembershipPoller {
       logged = { advice, atMs: clock.monotonic() }
       logger.error(advice)
     }
-    const loop = workers.add({ name: 'looking for a quorum', intervalMs: LEADERLESS_MS, run })
+    const loop = workers.add({
+      name: 'looking for a quorum',
+      logger: this.#deps.logger,
+      intervalMs: LEADERLESS_MS,
+      run,
+    })
     loop.runIn(LEADERLESS_MS)
     signal.addEventListener('abort', () => void loop.stop(), { once: true })
   }

@@ -82,7 +82,7 @@ export class Autopilot {
       await undefined
       return (await this.#check({ signal })) ? tickMs : undefined
     }
-    this.#loop = workers.add({ name: 'choosing the voters', intervalMs, run })
+    this.#loop = workers.add({ name: 'choosing the voters', logger: deps.logger, intervalMs, run })
     this.#unsubscribe = [
       raft.onChange((change) => this.#onChange(change)),
       ...(policy ? [policy.onChange(() => this.#loop.trigger())] : []),

@@ -100,7 +100,7 @@ export class PinsetComparison implements Startable {
       })
       return deps.members().some((peer) => this.#found.has(peer)) ? DIFFERING_INTERVAL_MS : undefined
     }
-    this.#loop = workers.add({ name: 'comparing pinsets', intervalMs: INTERVAL_MS, run })
+    this.#loop = workers.add({ name: 'comparing pinsets', logger: deps.logger, intervalMs: INTERVAL_MS, run })
   }
 
   /** Sets the listener that is called when a majority of the voters agree on a pinset that differs from this peer's. */

@@ -37,7 +37,12 @@ export class SeparateClusters implements Startable {
     const named = [...new Set([...(deps.namedPeers ?? []), ...inPeerstore])]
     const run = (signal: AbortSignal) => this.#ask(named, signal)
     const { workers = new Workers(deps) } = deps
-    this.#loop = workers.add({ name: 'looking for separate clusters', intervalMs: INTERVAL_MS, run })
+    this.#loop = workers.add({
+      name: 'looking for separate clusters',
+      logger: deps.logger,
+      intervalMs: INTERVAL_MS,
+      run,
+    })
   }
 
   /** The two logs have nothing in common, so they differ from the start. */

@@ -3,6 +3,7 @@ import {
   type CidText,
   type Clock,
   isClusterError,
+  type Logger,
   type PeerId,
   type Pin,
   PinType,
@@ -42,6 +43,7 @@ export interface BlockIndexDeps {
   readonly isPublished: (pin: CidText) => Promise<boolean>
   readonly clock: Clock
   readonly workers: Workers
+  readonly logger: Logger
 }
 
 /** A meta pin gets other shards if its content is added again. */
@@ -69,6 +71,7 @@ export class BlockIndex {
     this.#store = new IndexStore(deps.indexFolder, () => this.#rescan())
     this.#loop = deps.workers.add({
       name: 'indexing blocks for the gateway',
+      logger: deps.logger,
       intervalMs: SWEEP_INTERVAL_MS,
       retryMs: (err) => (isClusterError(err, 'PEER_FULL') ? WHILE_FULL_MS : AFTER_FAILURE_MS),
       run: (signal) => this.#run(signal),

@@ -87,7 +87,12 @@ export class PubSubMonitor implements Monitor {
   constructor(deps: MonitorDeps) {
     this.#deps = deps
     const run = async () => this.#checkOnTime()
-    this.#checks = deps.workers.add({ name: 'checking for expired metrics', intervalMs: deps.checkIntervalMs, run })
+    this.#checks = deps.workers.add({
+      name: 'checking for expired metrics',
+      logger: deps.logger,
+      intervalMs: deps.checkIntervalMs,
+      run,
+    })
     this.#store = deps.store
   }
 

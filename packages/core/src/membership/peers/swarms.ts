@@ -58,7 +58,12 @@ export class SwarmLinks {
     this.#deps = deps
     const { intervalMs, workers, monitor } = deps
     if (intervalMs === 0) return
-    this.#loop = workers.add({ name: 'connecting IPFS nodes', intervalMs, run: (signal) => this.#check(signal) })
+    this.#loop = workers.add({
+      name: 'connecting IPFS nodes',
+      logger: deps.logger,
+      intervalMs,
+      run: (signal) => this.#check(signal),
+    })
     monitor.onMetric((metric) => workers.isRunning && this.#onPing(metric))
   }
 
