@@ -94,7 +94,10 @@ export class Loop implements Startable {
       return
     }
     this.#timer?.cancel()
-    this.#running = this.#once()
+    // Set first, since the task may trigger itself, or throw, before its first `await`.
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#running = promise
+    resolve(this.#once())
   }
 
   /** Moves the next run. A run in progress decides that itself. */

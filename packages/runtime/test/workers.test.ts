@@ -58,3 +58,19 @@ it('a stopwatch counts waits, but not a pause of the process', async () => {
   await clock.advance(5_000)
   expect(work.read()).toBe(16_000)
 })
+
+it('a worker that triggers itself at once runs again afterwards, not concurrently', async () => {
+  const { clock, workers } = setUp()
+  const starts: number[] = []
+  const loop = workers.add({
+    name: 'eager',
+    intervalMs: 60_000,
+    async run() {
+      if (starts.push(clock.monotonic()) === 1) loop.trigger()
+      await pause(clock, 1_000)
+    },
+  })
+  loop.trigger()
+  await clock.advance(5_000)
+  expect(starts.map((at) => at - (starts[0] ?? 0))).toEqual([0, 1_000])
+})
