@@ -99,9 +99,10 @@ export class BlockStore {
       // The leases from before this start are recovered in the background, since that reads the whole ledger.
       await this.#recover()
     }
-    workers.add({ name: 'ending the leases of uploads', intervalMs: SWEEP_INTERVAL_MS, run })
+    workers.add({ name: 'ending the leases of uploads', logger: deps.logger, intervalMs: SWEEP_INTERVAL_MS, run })
     this.#catchUps = workers.add({
       name: 'looking up the pins of uploads',
+      logger: deps.logger,
       intervalMs: SWEEP_INTERVAL_MS,
       run: (signal) => this.#catchUp(signal),
     })
