@@ -10,6 +10,7 @@ import type { DiskConfig, PinQueueConfig, TagsConfig } from '../membership/monit
 import type { DiskInformerDeps } from '../membership/monitor/informer/disk.ts'
 import type { MetricCodec } from '../membership/monitor/monitor.ts'
 import type { PubSub } from '../membership/monitor/pubsub.ts'
+import type { AdminStateStore } from '../membership/peers/admin-states.ts'
 import type { HostInfo } from '../membership/peers/deps.ts'
 import type { PeerConnections } from '../membership/peers/trusted-nodes.ts'
 
@@ -41,6 +42,8 @@ export interface PeerAdapters extends ReplicaStores, RaftAdapters {
    * trusted time, and the progress of the scrub. If this is omitted, a restart forgets all that.
    */
   files?: JsonFiles
+  /** Persists the drains and maintenance in place of `files`. */
+  adminStates?: AdminStateStore
   /** Where to cache which pins a block belongs to, once a gateway has asked. If this is omitted, that is kept in memory. */
   blockIndexFolder?: string
   /**

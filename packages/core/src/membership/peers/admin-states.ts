@@ -83,7 +83,24 @@ export class AdminRecords {
   }
 }
 
+/** A program's own store for the records, in place of their file. */
+export interface AdminStateStore {
+  read(): Promise<readonly AdminRecord[]>
+  write(records: readonly AdminRecord[]): Promise<void>
+}
+
+const asFile = (store: AdminStateStore): JsonFiles => ({
+  read: async (_, schema) => {
+    const result = schema.safeParse({ format: 1, notes: await store.read() })
+    if (!result.success)
+      throw new TypeError(`adminStates.read returned an invalid record: ${result.error.issues[0]?.message}`)
+    return result.data
+  },
+  write: (_, text) => store.write(upkeep.parse(JSON.parse(text)).notes),
+})
+
 export interface AdminStatesDeps {
+  readonly store?: AdminStateStore | undefined
   readonly records: AdminRecords
   readonly files: JsonFiles | undefined
   readonly members: () => readonly PeerId[]
@@ -108,7 +125,7 @@ export class AdminStates {
   constructor(deps: AdminStatesDeps) {
     this.#deps = deps
     this.#records = deps.records.byKey
-    this.#state = savedIn(deps.files)
+    this.#state = savedIn(deps.store ? asFile(deps.store) : deps.files)
   }
 
   /** Loads the records from disk. If the file is corrupt, they are recovered from other peers' pings. */

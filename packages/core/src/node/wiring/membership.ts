@@ -15,7 +15,7 @@ import type { CommonParts } from './common.ts'
 export interface MembershipInputs {
   readonly ports: Pick<
     PeerPorts,
-    'logger' | 'workers' | 'files' | 'freeBytes' | 'pubsubOf' | 'metricCodec' | 'connections'
+    'logger' | 'workers' | 'files' | 'adminStates' | 'freeBytes' | 'pubsubOf' | 'metricCodec' | 'connections'
   >
   readonly config: Pick<
     PeerSettings,
@@ -48,6 +48,7 @@ export function wireMembership(inputs: MembershipInputs): MembershipParts {
   const { operations, guardedIpfs } = inputs.capacity
   const adminStates = new AdminStates({
     records: adminRecords,
+    store: ports.adminStates,
     files: ports.files,
     isProvisional: () => mayLearnOfAccounts(consensus, credentials),
     members,
