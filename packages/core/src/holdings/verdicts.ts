@@ -113,7 +113,9 @@ export class Verdicts {
   /** Judges content that `holders` have stored, and that the other peers have yet to fetch. */
   byCopies(minimum: number, holders: readonly PeerId[]): Replication {
     const replicaOn = (peer: PeerId) => this.#inState(peer, holders.includes(peer) ? 'pinned' : 'queued')
-    return replicationOf(minimum, this.#replicas({ allocations: minimum > 0 ? holders : [] }, replicaOn))
+    // A forced removal does not wait for uploads.
+    const members = holders.filter((peer) => this.#deps.policy.membershipOf(peer) !== 'non-member')
+    return replicationOf(minimum, this.#replicas({ allocations: minimum > 0 ? members : [] }, replicaOn))
   }
 
   /** Builds the input of every verdict on a single pin. `replicaOn` returns undefined for a peer that has not answered. */

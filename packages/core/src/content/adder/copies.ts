@@ -74,6 +74,10 @@ async function awaitMinimum(job: Job, { pin, receipt }: Committed): Promise<stri
   if (isEnough()) return undefined
   for (const [peer, status] of lacking) if (!causes.has(peer)) causes.set(peer, status)
   if (minimum > 0) throw missedMinimum(job, minimum, holders, causes, `${pin.cid} is pinned, but not safe yet`)
+  if (holders.length > 0 && holders.every((peer) => deps.policy.membershipOf(peer) === 'non-member'))
+    throw new ClusterError('IPFS_FAILED', {
+      why: `${pin.cid} is pinned, but the only peer that took it has been removed from the cluster. Fix: keep the original, and repeat the upload`,
+    })
   const then = 'The cluster then makes the other copies. If one copy is enough, use replication factor 1'
   return `the upload is pinned, but only one copy is confirmed${explain(job, holders, causes, then)}`
 }

@@ -16,6 +16,36 @@ const copies = () => nodes.slice(0, 2).filter((node) => node.has(dag.cid)).lengt
 const add = (kind: UploadKind, options: Partial<AddOptions> = {}) =>
   world.run(addDag(world.first.cluster, dag, options, { kind }), 15_000)
 
+it.each([-1, 2])(
+  'with factor %i, an upload fails if its receiver is removed while it waits for copies',
+  async (count) => {
+    world = await World.start(3, { disableRepinning: true })
+    nodes = [...world.peers.values()].map(({ ipfs }) => new DagIpfs(ipfs))
+    for (const node of nodes) node.connectTo(nodes)
+    await world.clock.advance(2_000)
+    const [receiver, third] = [world.peer(1), world.peer(2)]
+    const broken = new ClusterError('IPFS_FAILED', { why: 'input/output error' })
+    const { promise: fetching, resolve: endFetch } = Promise.withResolvers<void>()
+    for (const { ipfs } of [world.first, third]) {
+      const pin = ipfs.pin.bind(ipfs)
+      vi.spyOn(ipfs, 'pin').mockImplementation((...args) =>
+        args[0].cid === dag.cid
+          ? fetching.then(() => (count < 0 ? Promise.reject(broken) : pin(...args)))
+          : pin(...args),
+      )
+    }
+    const committed = new Promise((resolve) => receiver.state.onChange(resolve))
+    const options = { ...factor(count), userAllocations: [receiver.id, third.id] }
+    const adding = addDag(receiver.cluster, dag, options, { kind: 'local' })
+    const failed = expect(adding).rejects.toThrow(count < 0 ? 'removed from the cluster' : 'only 1 of 2')
+    await world.run(committed)
+    await world.clock.advance(1_000)
+    world.members.splice(world.members.indexOf(receiver.id), 1)
+    endFetch()
+    await world.run(failed, 120_000)
+  },
+)
+
 describe.each([
   ['with a leader', false],
   ['without a leader', true],
