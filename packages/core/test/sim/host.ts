@@ -143,7 +143,7 @@ export class Host {
   kill(): void {
     const { process } = this
     if (process === undefined) return
-    this.#crdtDisk.hasBeenSynced ||= process.peer?.session.sync?.isSynced === true
+    this.#crdtDisk.hasBeenSynced ||= process.peer?.session.status().ready === true
     this.process = undefined
     this.#endedAt = this.#world.now
     process.endpoint.clock.kill()
