@@ -121,6 +121,10 @@ export class Machines {
     return runCommand(peer.programs.ctl, args, { env, cwd: this.home, stdin, timeoutMs: PATIENCE.timeoutMs })
   }
 
+  isUpgraded(peer: LabPeer): boolean {
+    return peer.setup.programs === this.#newRelease
+  }
+
   async ctl(peer: LabPeer, ...args: readonly string[]): Promise<string> {
     return outputOf(args, peer, await this.tryCtl(peer, args))
   }

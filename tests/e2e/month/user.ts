@@ -51,8 +51,10 @@ export class User {
     const before = this.backup?.files ?? new Map()
     const files = changed(this.#random, before, this.#backups.at(-KEPT_BACKUPS - this.#random.int(1, 2))?.files)
     await writeChanges(join(this.#machines.home, 'Documents'), before, files)
-    // The restored database can be half of the folder, and is gone the next day.
-    const cid = await this.#ctl('save', '--keep', `${KEPT_BACKUPS}`, '--accept', 'Documents')
+    // The restored database can be half of the folder, and is gone the next day. Release 1.3.0 does not mind that.
+    const peer = this.#anyPeer()
+    const accept = this.#machines.isUpgraded(peer) ? ['--accept'] : []
+    const cid = await this.#machines.ctl(peer, 'save', '--keep', `${KEPT_BACKUPS}`, ...accept, 'Documents')
     this.#backups.push({ name: 'Documents', cid, files })
   }
 
