@@ -120,7 +120,9 @@ export class Client {
     }
     const kinds = Object.entries(traits).flatMap(([kind, applies]) => (applies ? kind : []))
     const what = `add (${kinds.join(', ')}) through ${peer.name} ${query}`
-    await Promise.all(items.map((item) => this.#change(item, what, [until], sent, true)))
+    // An upload never shortens the life of an existing pin.
+    const untilsOf = ({ pin }: Item) => pin.possible.map((before) => Math.max(before, until))
+    await Promise.all(items.map((item) => this.#change(item, what, untilsOf(item), sent, true)))
     const { answer, body } = await sent
     for (const kind of kinds) this.#soak.count(`add ${kind}`, answer === 'done')
     if (answer === 'done') for (const item of items) item.cid ??= body
