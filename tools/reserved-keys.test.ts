@@ -31,6 +31,7 @@ it('the use cases of claims see fields, and only the stores encode them as keys'
     'packages/account-service/src/backup-marks.ts',
     'packages/account-service/src/following.ts',
     'packages/account-service/src/retention.ts',
+    'packages/core/src/claims/published.ts',
     'packages/core/src/claims/record-pins.ts',
     'packages/peer-kit/src/claims/claim.ts',
     'packages/peer-kit/src/claims/names.ts',
