@@ -285,13 +285,13 @@ describe('a removal', () => {
     expect([removal.outcome, world.first.ipfs.pinned.has(a)]).toEqual(['done', true])
   })
 
-  it('reports within seconds which pins the new peer finds no source for', async () => {
+  it('reports within seconds which pins have no source, and names their holder', async () => {
     await withOnlyReplica(on(third))
     world.peer(2).ipfs.away = true
     const removal = remove(third)
     await world.clock.advance(10_000)
     expect(removal.seen.at(-1)?.stuck?.examples).toEqual([
-      { cid: a, name: '', why: expect.stringContaining('no source') },
+      { cid: a, name: '', why: expect.stringContaining(`${third} confirms no replicas`) },
     ])
   })
 
