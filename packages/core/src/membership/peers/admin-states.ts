@@ -52,9 +52,9 @@ const adminRecord = z.object({
 /** Desired state that lives outside the pinset, such as "this peer is draining". */
 export type AdminRecord = z.infer<typeof adminRecord>
 
-const upkeep = z.strictObject({ format: z.literal(1), notes: z.array(adminRecord) })
-const NO_RECORDS: z.output<typeof upkeep> = { format: 1, notes: [] }
-const savedIn = (files: JsonFiles | undefined, name = 'upkeep.json') => new SavedState(files, name, upkeep)
+const savedRecords = z.strictObject({ format: z.literal(1), notes: z.array(adminRecord) })
+const NO_RECORDS: z.output<typeof savedRecords> = { format: 1, notes: [] }
+const savedIn = (files: JsonFiles | undefined, name = 'upkeep.json') => new SavedState(files, name, savedRecords)
 
 /** Adds the records of another file to those that a peer loads. Throws DATA_DAMAGED, DISK_FAILED. */
 export async function mergeAdminRecords(files: JsonFiles, name: string): Promise<void> {
@@ -96,7 +96,7 @@ const asFile = (store: AdminStateStore): JsonFiles => ({
       throw new TypeError(`adminStates.read returned an invalid record: ${result.error.issues[0]?.message}`)
     return result.data
   },
-  write: (_, text) => store.write(upkeep.parse(JSON.parse(text)).notes),
+  write: (_, text) => store.write(savedRecords.parse(JSON.parse(text)).notes),
 })
 
 export interface AdminStatesDeps {
