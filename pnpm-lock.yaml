@@ -1047,6 +1047,9 @@ importers:
 
   packages/msgpack:
     dependencies:
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
       '@libp2p/interface':
         specifier: ^3.3.0
         version: 3.3.0

@@ -1,3 +1,4 @@
+import { assertNotFreed } from '@cluster/runtime/buffers'
 import { POOLED_BYTES_MAX } from './codec.ts'
 import { Writer } from './writer.ts'
 
@@ -10,6 +11,7 @@ class PartsWriter extends Writer {
   referred: (readonly [offset: number, value: Uint8Array])[] = []
 
   override immutableBytes(value: Uint8Array): void {
+    assertNotFreed(value)
     if (value.length < REFERRED_BYTES_MIN) this.bytes(value)
     else {
       this.byte(RAW_32)

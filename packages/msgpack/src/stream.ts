@@ -238,13 +238,14 @@ export class FrameWriter {
   /**
    * Calls `fill` to write one frame, and sends the frame. Returns false if the stream's buffer is full or it is time to
    * yield to the event loop. In that case, await `drained` before sending the next frame. Throws if the stream is
-   * closed.
+   * closed. The owner of a value in the frame may release it as soon as this has returned.
    */
   send(fill: (writer: Writer) => void): boolean {
     const frame = writtenParts(fill)
     if (frame instanceof Uint8Array) return this.sendBytes(frame)
     this.flush()
-    this.#stream.send(Uint8ArrayList.fromUint8Arrays(frame))
+    // libp2p does not tell when the bytes have left its queues, so it gets a copy.
+    this.#stream.send(new Uint8ArrayList(Buffer.concat(frame)))
     return ++this.#burst < BURST && !this.#stream.writableNeedsDrain
   }
 

@@ -1,7 +1,8 @@
+import { allocateBuffer, releaseBuffer } from '@cluster/runtime/buffers'
 import { eventually } from '@cluster/testkit'
 import type { Stream } from '@libp2p/interface'
 import { describe, expect, test } from 'vitest'
-import { bytes, text } from '../src/index.ts'
+import { bytes, bytesView, text } from '../src/index.ts'
 import { FrameWriter, StreamReader, StreamResetError } from '../src/stream.ts'
 import { killableStream, streamPair } from './nodes.ts'
 
@@ -176,6 +177,19 @@ describe('writing frames', () => {
     await eventually(() => Buffer.concat(pieces).length === 100)
     expect([...Buffer.concat(pieces)]).toEqual(Array.from({ length: 100 }, (_, i) => i))
     expect(pieces.length).toBeLessThanOrEqual(2)
+  })
+
+  test('a value may be released once it was sent, and is refused after that', async () => {
+    const { near, far } = await streamPair()
+    const [writer, reader] = [new FrameWriter(near), new StreamReader(far)]
+    const send = (value: Uint8Array) => writer.send((w) => bytesView({ isImmutable: true }).write(w, value))
+    for (let n = 0; n < 4; n++) {
+      const value = allocateBuffer(1 << 20).fill(n)
+      send(value)
+      releaseBuffer(value)
+      expect(() => send(value)).toThrow('after its owner had released it')
+    }
+    for (let n = 0; n < 4; n++) expect(Buffer.alloc(1 << 20, n).equals(await reader.read(bytes()))).toBe(true)
   })
 
   test('sending on a closed stream is an error', async () => {
