@@ -1,5 +1,6 @@
 import { type BlockKey, keyOf } from '@cluster/connector-kit'
 import type { Clock } from '@cluster/interface'
+import { keepable } from '@cluster/runtime/buffers'
 import type { CID } from 'multiformats/cid'
 import type { Message } from './message.ts'
 import type { Source, Wanted } from './source.ts'
@@ -136,7 +137,7 @@ export class Fetcher {
 
   /** Call when a block is stored: it may have been added locally while a fetch was in flight. */
   offer(key: BlockKey, data: Uint8Array): void {
-    this.#fetches.get(key)?.found(data)
+    this.#fetches.get(key)?.found(keepable(data))
   }
 
   #repeatAfter(ms: number, pending: PendingFetch): void {

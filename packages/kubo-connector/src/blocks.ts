@@ -1,7 +1,7 @@
-import { Readable } from 'node:stream'
 import { type Block, type BlockPutOptions, type CidText, ClusterError } from '@cluster/interface'
 import { cidToBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline, untilAborted, yieldToEventLoop } from '@cluster/runtime'
+import { Loans } from '@cluster/runtime/buffers'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { dagImport, FIRST_PART, FOOT, multipartOf, NEXT_PART } from './dag-import.ts'
@@ -16,8 +16,6 @@ const SMALL_BYTES = 1024 * 1024
 const PACK_BYTES = 128 * 1024
 /** Sections above this size are sent on their own. */
 const COPIED_BYTES = PACK_BYTES / 8
-/** Maximum bytes buffered for the connection. */
-const HIGH_WATER = 256 * 1024
 /**
  * Yield to the event loop after sending this many bytes. Otherwise up to 3 MB would be written to the socket without a
  * pause, which can stall the event loop for 15 ms in a virtual machine.
@@ -32,6 +30,8 @@ interface Counts {
   sent: number
   bytes: number
   last?: Block
+  /** Keeps `last`, which is still needed when the stream has ended. */
+  readonly loan: Loans
   /** Set for `pinsLast`. */
   readonly links: ImportedLinks | undefined
   /** Set for `onHold`. */
@@ -65,35 +65,39 @@ export class BlockWriter {
     const onAbort = () => reading.abort(signal?.reason)
     signal?.addEventListener('abort', onAbort)
     const links = pinsLast ? new ImportedLinks() : undefined
-    const counts: Counts = { given: 0, sent: 0, bytes: 0, links, roots: onHold && new RootFinder() }
+    using loan = new Loans()
+    const counts: Counts = { given: 0, sent: 0, bytes: 0, loan, links, roots: onHold && new RootFinder() }
     const sections = sectionsOf(untilAborted(blocks, reading.signal), counts)
     const request = Promise.withResolvers<void>()
     const end = async (): Promise<readonly Uint8Array[]> => {
+      reading.signal.throwIfAborted()
       const holders = await holdersOf(counts.roots?.all() ?? [])
       if (holders.length > 0) await onHold?.(holders, request.promise)
       const roots = pinsLast && counts.last !== undefined ? [counts.last, ...holders] : holders
       counts.sent += roots.length
       return roots.length === 0 ? [FOOT] : [NEXT_PART, carOf(roots), FOOT]
     }
-    let stream: Readable | undefined
+    let stream: AsyncIterable<Uint8Array> | undefined
     try {
       const start: Uint8Array[] = [HEAD]
+      using loans = new Loans()
       for (let next = await sections.next(); !next.done; next = await sections.next()) {
         start.push(next.value)
+        loans.add(next.value)
         if (pinsLast && counts.bytes <= SMALL_BYTES) continue
-        stream = Readable.from(bodyOf(start, sections, end), { objectMode: false, highWaterMark: HIGH_WATER })
+        stream = bodyOf(Buffer.concat(start), sections, end)
         break
       }
       if (counts.given === 0)
         throw new ClusterError('BAD_REQUEST', { why: 'BlockStream: no blocks to peek in blocks channel' })
       if (counts.sent === 0 && !pinsLast) return
       const body = stream ?? Buffer.concat([...start, ...(await end())])
+      loans[Symbol.dispose]()
       using deadline = new Deadline(this.#rpc.clock, 0, { signal: reading.signal })
       const pinFailure = await dagImport(this.#rpc, body, () => counts.sent, deadline)
       if (links !== undefined && pinFailure === undefined && counts.last !== undefined)
         this.held.add(counts.last, links)
     } finally {
-      stream?.destroy()
       request.resolve()
       signal?.removeEventListener('abort', onAbort)
       // Stop reading from `blocks`, which may be waiting for its next block.
@@ -104,11 +108,11 @@ export class BlockWriter {
 }
 
 async function* bodyOf(
-  start: readonly Uint8Array[],
+  start: Uint8Array,
   sections: AsyncIterable<Uint8Array>,
   end: () => Promise<readonly Uint8Array[]>,
 ): AsyncGenerator<Uint8Array> {
-  yield Buffer.concat(start)
+  yield start
   await yieldToEventLoop()
   yield* withYields(packed(sections))
   yield* await end()
@@ -157,6 +161,8 @@ async function* sectionsOf(
 ): AsyncGenerator<Uint8Array, undefined, undefined> {
   for await (const { cid: text, data } of blocks) {
     counts.given++
+    using _earlier = counts.loan.move()
+    counts.loan.add(data)
     counts.last = { cid: text, data }
     const cid = CID.decode(cidToBytes(text))
     // An identity CID contains its data, so there is no block to store.

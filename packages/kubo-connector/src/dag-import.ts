@@ -1,4 +1,3 @@
-import type { Readable } from 'node:stream'
 import { ClusterError } from '@cluster/interface'
 import type { Deadline } from '@cluster/runtime'
 import * as z from 'zod'
@@ -29,7 +28,7 @@ export const fileBody = (data: Uint8Array): Body => ({ type: MULTIPART, content:
  */
 export async function dagImport(
   rpc: KuboRpc,
-  content: Uint8Array | Readable,
+  content: Uint8Array | AsyncIterable<Uint8Array>,
   count: () => number,
   deadline: Deadline,
 ): Promise<string | undefined> {

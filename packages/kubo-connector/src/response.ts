@@ -1,5 +1,6 @@
+import { once } from 'node:events'
 import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http'
-import type { Readable } from 'node:stream'
+import { borrowBuffers } from '@cluster/runtime/buffers'
 import type { Pool } from './connections.ts'
 import { TransportError } from './transport-error.ts'
 
@@ -16,7 +17,8 @@ export interface Request {
   method?: 'GET'
   path: string
   headers: Readonly<Record<string, string>>
-  body: Uint8Array | Readable | null
+  /** The owner of a streamed chunk may release it once the next is asked for. */
+  body: Uint8Array | AsyncIterable<Uint8Array> | null
 }
 
 /**
@@ -32,8 +34,17 @@ export const send = async (
   const response = new KuboResponse(request, signal)
   if (body === null) request.end()
   else if (body instanceof Uint8Array) request.end(body)
-  else body.on('error', (err) => response.cancel(err)).pipe(request)
+  else writeBody(request, body).catch((err: unknown) => response.cancel(err))
   return response.started
+}
+
+/** Never settles if the request is destroyed while it is full. */
+async function writeBody(request: ClientRequest, body: AsyncIterable<Uint8Array>): Promise<void> {
+  for await (const chunk of body) {
+    const loan = borrowBuffers([chunk])
+    if (!request.write(chunk, () => loan[Symbol.dispose]())) await once(request, 'drain')
+  }
+  request.end()
 }
 
 /** An HTTP response that is read chunk by chunk. */

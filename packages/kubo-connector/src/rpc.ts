@@ -1,5 +1,4 @@
 import type { IncomingHttpHeaders } from 'node:http'
-import type { Readable } from 'node:stream'
 import { writeErrorOf } from '@cluster/connector-kit'
 import { type Clock, ClusterError, formatGoDuration, jsonLines, type Logger } from '@cluster/interface'
 import { Deadline, yieldToEventLoop } from '@cluster/runtime'
@@ -39,7 +38,7 @@ export interface KuboRpcOptions {
 export interface Body {
   type: string
   /** After a stream, Kubo may close the connection: it does so unless it has read the last, empty chunk. */
-  content: Uint8Array | Readable
+  content: Uint8Array | AsyncIterable<Uint8Array>
 }
 
 export interface Call {

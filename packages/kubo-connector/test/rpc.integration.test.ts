@@ -1,4 +1,7 @@
+import { once } from 'node:events'
+import { createServer } from 'node:net'
 import { Readable } from 'node:stream'
+import { allocateBuffer, releaseBuffer } from '@cluster/runtime/buffers'
 import { eventually, FakeKubo, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import * as z from 'zod'
@@ -6,9 +9,9 @@ import { Pool } from '../src/connections.ts'
 import { endpointOf } from '../src/endpoint.ts'
 import { type Call, KuboRpc } from '../src/rpc.ts'
 
-async function open() {
+async function open(api?: string) {
   const fake = await FakeKubo.start()
-  const [clock, log, endpoint] = [new VirtualClock(), new MemoryLogger(), endpointOf(fake.api)]
+  const [clock, log, endpoint] = [new VirtualClock(), new MemoryLogger(), endpointOf(api ?? fake.api)]
   if (endpoint === undefined) throw new Error(`invalid address ${fake.api}`)
   const rpc = new KuboRpc({ endpoint, address: fake.api, authorization: '', clock, log })
   onTestFinished(async () => {
@@ -85,4 +88,20 @@ it('a daemon that does not answer the probe in time stays unreachable', async ()
   await eventually(() => fake.inFlight.get('version') === 1)
   await clock.advance(10_000)
   expect(await failure).toMatchObject({ code: 'IPFS_UNREACHABLE' })
+})
+
+it('keeps a chunk that its owner releases until the socket is done with it, also if the call is aborted', async () => {
+  const server = createServer({ pauseOnConnect: true }, (socket) => void server.once('stop', () => socket.destroy()))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close().emit('stop'))
+  const { rpc, call } = await open(`/ip4/127.0.0.1/tcp/${z.object({ port: z.number() }).parse(server.address()).port}`)
+  const [chunk, aborted] = [allocateBuffer(32 << 20), new AbortController()]
+  const body = { type: 'text/plain', content: ReadableStream.from([chunk]) }
+  const sending = rpc.bytes(call('dag/import', { body, deadline: rpc.deadline('import', 0, aborted.signal) }))
+  await once(server, 'connection')
+  releaseBuffer(chunk)
+  expect(chunk.length).toBe(32 << 20)
+  aborted.abort(new Error('not wanted any more'))
+  await expect(sending).rejects.toThrow('not wanted any more')
+  await eventually(() => chunk.length === 0)
 })

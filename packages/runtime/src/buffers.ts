@@ -39,21 +39,35 @@ export function releaseBuffer({ buffer }: Uint8Array): void {
  * Throws if a view has been freed already.
  */
 export function borrowBuffers(views: readonly Uint8Array[]): Disposable {
-  for (const view of views) assertNotFreed(view)
-  const loans: (readonly [ArrayBufferLike, Use])[] = []
-  for (const { buffer } of views) {
-    const use = uses.get(buffer)
-    if (use === undefined) continue
+  using loans = new Loans()
+  for (const view of views) loans.add(view)
+  return loans.move()
+}
+
+/** Like `borrowBuffers`, for views that arrive one by one. */
+export class Loans implements Disposable {
+  #open: (readonly [ArrayBufferLike, Use])[] = []
+
+  add(view: Uint8Array): void {
+    assertNotFreed(view)
+    const use = uses.get(view.buffer)
+    if (use === undefined) return
     use.loans++
-    loans.push([buffer, use])
+    this.#open.push([view.buffer, use])
   }
-  return {
-    [Symbol.dispose]() {
-      for (const [buffer, use] of loans.splice(0)) {
-        use.loans--
-        freeIfUnused(buffer, use)
-      }
-    },
+
+  /** Hands the loans that were taken so far over to the result. */
+  move(): Disposable {
+    const moved = new Loans()
+    moved.#open = this.#open.splice(0)
+    return moved
+  }
+
+  [Symbol.dispose](): void {
+    for (const [buffer, use] of this.#open.splice(0)) {
+      use.loans--
+      freeIfUnused(buffer, use)
+    }
   }
 }
 
@@ -61,6 +75,12 @@ export function borrowBuffers(views: readonly Uint8Array[]): Disposable {
 export function assertNotFreed({ buffer, length }: Uint8Array): void {
   if (length === 0 && buffer instanceof ArrayBuffer && buffer.detached)
     throw new Error('a buffer was used after its owner had released it. This is a bug: please report it')
+}
+
+/** Returns bytes that may be kept for ever: a copy if their owner can free them. Throws if it has done so. */
+export function keepable(view: Uint8Array): Uint8Array {
+  assertNotFreed(view)
+  return uses.has(view.buffer) ? new Uint8Array(view) : view
 }
 
 function freeIfUnused(buffer: ArrayBufferLike, { loans, isReleased }: Use): void {

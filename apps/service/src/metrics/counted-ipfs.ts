@@ -36,6 +36,15 @@ export function countedIpfs(ipfs: IpfsConnector): { readonly ipfs: IpfsConnector
       yield block
     }
   }
+  const blockPut: IpfsConnector['blockPut'] = async (blocks, options) => {
+    counts.puts++
+    try {
+      await ipfs.blockPut(countBlocks(blocks), options)
+    } catch (err) {
+      counts.failedPuts++
+      throw err
+    }
+  }
   const { pinLocal } = ipfs
   const counted: Partial<IpfsConnector> = {
     pin: (pin, options) => pinned(1, ipfs.pin(pin, options)),
@@ -52,15 +61,8 @@ export function countedIpfs(ipfs: IpfsConnector): { readonly ipfs: IpfsConnector
       }
       counts.pinned = listed
     },
-    blockPut: async (blocks, options) => {
-      counts.puts++
-      try {
-        await ipfs.blockPut(countBlocks(blocks), options)
-      } catch (err) {
-        counts.failedPuts++
-        throw err
-      }
-    },
+    // It keeps no bytes itself, so it inherits `keepsNoBytes`.
+    blockPut: Object.assign(blockPut, ipfs.blockPut),
   }
   return { ipfs: withMethods(ipfs, counted), counts }
 }

@@ -9,7 +9,7 @@ import {
   type ReplicaSource,
 } from '@cluster/interface'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { node, rawBlock, stream, tree } from './content.ts'
+import { node, rawBlock, releasing, stream, tree } from './content.ts'
 
 const WAIT = { timeout: 20_000 }
 
@@ -93,6 +93,22 @@ export const connectorSuite = (
       const last = blocks.at(-1)
       expect((await a.blockGet(last?.cid ?? '')).length).toBe(last?.data.length)
     })
+
+    it.each([
+      [3, true],
+      [12, true],
+      [12, false],
+    ])(
+      'stores %i large blocks, even if it lets their owner free each at once (pinsLast: %s)',
+      async (count, pinsLast) => {
+        const blocks = Array.from({ length: count }, (_, i) => rawBlock(`${count} ${pinsLast} ${i}`.padEnd(200_000)))
+        const buffers: Uint8Array[] = []
+        await a.blockPut('keepsNoBytes' in a.blockPut ? releasing(blocks, buffers) : stream(blocks), { pinsLast })
+        for (const { cid, data } of blocks) expect(Buffer.compare(await a.blockGet(cid), data)).toBe(0)
+        expect(buffers.filter(({ length }) => length > 0).length).toBe(0)
+        await a.unpin(blocks.at(-1)?.cid ?? '')
+      },
+    )
 
     it('rejects an empty stream', async () => {
       expect(await failure(a.blockPut(stream([])))).toMatchObject({ code: 'BAD_REQUEST' })

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { Block, CidText } from '@cluster/interface'
+import { allocateBuffer, releaseBuffer } from '@cluster/runtime/buffers'
 import * as dagPb from '@ipld/dag-pb'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
@@ -39,4 +40,18 @@ export const tree = (seed: string, width = 3): Tree => {
 
 export async function* stream(blocks: readonly Block[]): AsyncGenerator<Block> {
   yield* blocks
+}
+
+/** Yields each block in a buffer of its own, which it adds to `buffers`, and releases when the next block is asked for. */
+export async function* releasing(blocks: readonly Block[], buffers: Uint8Array[] = []): AsyncGenerator<Block> {
+  for (const { cid, data } of blocks) {
+    const buffer = allocateBuffer(data.length)
+    buffer.set(data)
+    buffers.push(buffer)
+    try {
+      yield { cid, data: buffer }
+    } finally {
+      releaseBuffer(buffer)
+    }
+  }
 }

@@ -40,6 +40,7 @@ import {
 } from '@cluster/interface'
 import { canonicalCid, isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline, pause, Semaphore, silentLogger, systemClock, unlessAborted, untilAborted } from '@cluster/runtime'
+import { borrowBuffers, Loans } from '@cluster/runtime/buffers'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { bytesOf, type EmbeddedConfig } from './config.ts'
@@ -459,13 +460,16 @@ export class EmbeddedConnector implements IpfsConnector {
     const buffered: StoredBlock[] = []
     let bytes = 0
     let empty = true
-    const store = (): Promise<void> => {
+    using loans = new Loans()
+    const store = async (): Promise<void> => {
       bytes = 0
-      return this.#store(buffered.splice(0))
+      using _ = loans.move()
+      await this.#store(buffered.splice(0))
     }
     using deadline = this.#deadline(0, () => new Error('no limit'), options)
     for await (const { cid: text, data } of untilAborted(blocks, deadline.signal)) {
       empty = false
+      loans.add(data)
       const cid = parseCid(text)
       if (!options.isHashed && !isDataOf(cid, data)) {
         throw new ClusterError('IPFS_FAILED', { why: `the data of block ${text} does not match its CID` })
@@ -634,6 +638,7 @@ export class EmbeddedConnector implements IpfsConnector {
   /** Stores verified blocks, and passes them on to whoever waits for them. */
   readonly #store = async (blocks: readonly StoredBlock[]): Promise<void> => {
     const { repo, exchange } = this.#running
+    using _ = borrowBuffers(blocks.map(({ data }) => data))
     if (blocks.length > 0) await repo.put(blocks)
     exchange.announce(blocks)
   }
@@ -687,6 +692,10 @@ export class EmbeddedConnector implements IpfsConnector {
     this.#onManyChanges()
   }
 }
+
+// The port reads this mark. A user's wrapper or override lacks it, and so gets bytes that are never freed.
+for (const method of ['blockPut', 'blockGetRun'] as const)
+  Object.assign(EmbeddedConnector.prototype[method], { keepsNoBytes: true })
 
 const statusOf = (depth: number): IpfsPinStatus => (depth === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive)
 

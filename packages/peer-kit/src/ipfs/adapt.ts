@@ -1,5 +1,6 @@
-import type { Clock, IpfsConnector } from '@cluster/interface'
+import type { Block, Clock, IpfsConnector } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
+import { keepable } from '@cluster/runtime/buffers'
 import { completeConnector } from './connector.ts'
 import { customAdapter } from './custom.ts'
 import { embeddedAdapter } from './embedded.ts'
@@ -22,6 +23,8 @@ export function ipfsPortOf(connector: IpfsConnector, clock: Clock = systemClock)
   const adapter = () => adapterOf(connector)
   return {
     ...completeConnector(connector, clock),
+    blockPut: (blocks, options) =>
+      connector.blockPut('keepsNoBytes' in connector.blockPut ? blocks : toKeep(blocks), options),
     namedPins: (options) => adapter().namedPins(connector, options),
     mayHaveUnnamedPins: () => adapter().mayHaveUnnamedPins(connector),
     isPrivate: () => adapter().isPrivate(connector),
@@ -38,6 +41,14 @@ export function ipfsPortOf(connector: IpfsConnector, clock: Clock = systemClock)
     spaceLimit: (space) => adapter().spaceLimit(connector, space),
     workingSpace: (capacity) => adapter().workingSpace(capacity),
     diskAdvice: () => adapter().diskAdvice(connector),
+  }
+}
+
+/** The owner of a block may free it once the next is asked for, but a user's connector may keep it for ever. */
+async function* toKeep(blocks: AsyncIterable<Block>): AsyncIterable<Block> {
+  for await (const block of blocks) {
+    const data = keepable(block.data)
+    yield data === block.data ? block : { cid: block.cid, data }
   }
 }
 

@@ -1,9 +1,10 @@
 import { EventEmitter } from 'node:events'
 import { keyOf } from '@cluster/connector-kit'
-import { rawBlock, stream, tree } from '@cluster/connector-kit/testing'
+import { rawBlock, releasing, stream, tree } from '@cluster/connector-kit/testing'
 import { type Block, type CidText, type IpfsConnector, type Pin, pinOf } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { unlessAborted, Workers } from '@cluster/runtime'
+import { allocateBuffer, releaseBuffer } from '@cluster/runtime/buffers'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
@@ -28,9 +29,13 @@ const files = (count: number) => Array.from({ length: count }, (_, i) => rawBloc
 const [one, two, three] = files(3) as [Block, Block, Block]
 const never = new Promise<never>(() => {})
 
-async function* batch(upload: string, blocks: readonly Block[], sent = blocks): AsyncGenerator<BatchMessage> {
+async function* batch(
+  upload: string,
+  blocks: readonly Block[],
+  sent: Iterable<Block> | AsyncIterable<Block> = blocks,
+): AsyncGenerator<BatchMessage> {
   yield { header: { upload, blocks: refsOf(blocks), restBytes: 0 }, block: undefined }
-  for (const block of sent) yield { header: undefined, block }
+  for await (const block of sent) yield { header: undefined, block }
 }
 
 /** A store, with a tracker that the test plays. */
@@ -508,6 +513,35 @@ describe('small uploads', () => {
     expect(await statusesOf([send(peer, two, cancelled), send(peer, three)])).toEqual(['rejected', 'fulfilled'])
     hanging.abort()
     expect([await first, await peer.keeps(three)]).toEqual([['rejected'], true])
+  })
+})
+
+describe('blocks that their owner frees', () => {
+  const large = Array.from({ length: 40 }, (_, i) => rawBlock(`${i}`.padEnd(256 * 1024)))
+  const sizesOf = (buffers: readonly Uint8Array[]) => new Set(buffers.map(({ length }) => length))
+
+  it('stay whole in a connector that keeps them, also in place of a corrupt copy', async () => {
+    const { store, node } = new Peer()
+    const [batched, buffers] = [large.slice(0, 4), []]
+    for (const { cid, data } of large.slice(3, 5)) node.stored.set(keyOf(parseCid(cid)), new Uint8Array(data.length))
+    await store.beginUpload(plainTerms('u'))
+    await store.storeBatch(batch('u', batched, releasing(batched, buffers)))
+    await store.storeStream(releasing(large.slice(4), buffers))
+    expect(sizesOf(buffers)).toEqual(new Set([0]))
+    expect(large.filter(({ cid }) => !node.has(cid)).length).toBe(0)
+  })
+
+  it('do not fail the write that their aborted upload shares with another', async () => {
+    const { store, node, ledger } = new Peer()
+    const data = allocateBuffer(100_000).fill(' ')
+    const [{ cid }, aborted] = [rawBlock(data.toString()), new AbortController()]
+    const first = store.storeAll({ upload: 'a', blocks: [{ cid, data }] }, aborted).catch(() => releaseBuffer(data))
+    const set = vi.spyOn(ledger, 'set').mockImplementationOnce(() => {
+      aborted.abort()
+      return first
+    })
+    await store.storeAll({ upload: 'b', blocks: [one] })
+    expect([set.mock.calls.length, node.has(cid), node.has(one.cid), data.length]).toEqual([1, true, true, 0])
   })
 })
 

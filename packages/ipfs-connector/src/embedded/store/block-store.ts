@@ -3,6 +3,7 @@ import { crc32 } from 'node:zlib'
 import { type BlockKey, cidOfKey, isDataOf } from '@cluster/connector-kit'
 import { type Clock, ClusterError, type Logger } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { borrowBuffers } from '@cluster/runtime/buffers'
 import { FingerprintSet } from '@cluster/runtime/fingerprints'
 import type { CID } from 'multiformats/cid'
 import type { KeySet } from '../key-set.ts'
@@ -199,6 +200,7 @@ export class BlockStore {
 
   /** The data must match the keys. Puts that wait for the same turn share one lookup and one write. */
   async put(blocks: readonly StoredBlock[]): Promise<void> {
+    using _ = borrowBuffers(blocks.map(({ data }) => data))
     const put: Put = { blocks }
     await this.#put(put)
     if (put.refusal !== undefined) throw put.refusal
@@ -225,6 +227,7 @@ export class BlockStore {
 
   async append(records: readonly NewRecord[]): Promise<void> {
     if (records.length === 0) return
+    using _ = borrowBuffers(records.map(({ data }) => data))
     await this.#makeRoom()
     await this.#write(records, this.#lastLoss)
   }

@@ -26,6 +26,7 @@ import {
   type SmallUpload,
 } from '@cluster/peer-kit/rpc'
 import { Batches, type Loop, pause, unlessAborted, untilAborted, type Workers, within } from '@cluster/runtime'
+import { borrowBuffers, Loans } from '@cluster/runtime/buffers'
 import type { CID } from 'multiformats/cid'
 import type { UploadRoom } from '../../capacity/upload-room.ts'
 import type { Holds } from '../../holds.ts'
@@ -142,11 +143,13 @@ export class BlockStore {
     using _ = leases.use(lease)
     const blocks: Block[] = []
     let bytes = 0
+    using loans = new Loans()
     for await (const { block } of { [Symbol.asyncIterator]: () => iterator }) {
       if (block === undefined) continue
       if (bytes > BATCH_BYTES || blocks.push(block) > header.blocks.length)
         refuse(`the batch exceeds ${BATCH_BYTES} bytes, or the ${header.blocks.length} blocks of its header`)
       bytes += block.data.length
+      loans.add(block.data)
     }
     const sent = new Set(blocks.map(({ cid }) => cid))
     const omitted = header.blocks.filter(({ cid }) => !sent.has(cid))
@@ -317,6 +320,7 @@ export class BlockStore {
     options: AbortOptions,
   ): Promise<void> {
     const { leases, capacity } = this.#deps
+    using _ = borrowBuffers(blocks.map(({ data }) => data))
     const refs = [...refsOf(blocks), ...omitted]
     const batch = { lease, blocks, omitted, isHashed, bytes: refs.reduce((sum, { size }) => sum + size, 0) }
     // A shared node lasts as long as the longest of its leases.
@@ -376,10 +380,13 @@ function refuse(why: string): never {
 async function* batchesOf(stream: AsyncIterable<Block>): AsyncGenerator<readonly Block[]> {
   const blocks: Block[] = []
   let bytes = 0
+  using loans = new Loans()
   for await (const block of stream) {
+    loans.add(block.data)
     bytes += block.data.length
     if (blocks.push(block) < BATCH_BLOCKS && bytes < BATCH_BYTES) continue
     bytes = 0
+    using _ = loans.move()
     yield blocks.splice(0)
   }
   if (blocks.length > 0) yield blocks

@@ -13,6 +13,7 @@ import {
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { type BatchedCall, Deadline } from '@cluster/runtime'
+import { borrowBuffers, keepable } from '@cluster/runtime/buffers'
 import type { CID } from 'multiformats/cid'
 import type { Ledger } from '../../tracker/ledger.ts'
 import type { WriteGate } from './gate.ts'
@@ -74,7 +75,8 @@ export function writeBatches(deps: Deps, batches: readonly Batch[], options: Abo
       const links = rawLinks(batches.flatMap(cidsOf))
       await withNode(deps, batches, { links, isPinned }, put)
     }, options)
-    for (const block of sent) if (corrupt.has(block.cid)) await copies.replace(block, options)
+    for (const block of sent)
+      if (corrupt.has(block.cid)) await copies.replace({ cid: block.cid, data: keepable(block.data) }, options)
   })
 }
 
@@ -84,6 +86,8 @@ export async function writeGroup(
   calls: readonly BatchedCall<Batch, void>[],
   options: AbortOptions,
 ): Promise<void> {
+  // The write goes on if one of its calls is aborted.
+  using _ = borrowBuffers(calls.flatMap(({ arg }) => arg.blocks.map(({ data }) => data)))
   try {
     await writeBatches(
       deps,
