@@ -14,17 +14,24 @@ export class Reader {
   readonly #view: DataView
   readonly #end: number
   #at: number
-  /** The range of the last string or byte array read by `raw`. */
+  readonly #start: number
+  readonly #bodies: ReadonlyMap<number, Uint8Array> | undefined
+  /** The buffer and the range of the last string or byte array read by `raw`. */
+  #raw: Uint8Array
   rawStart = 0
   rawEnd = 0
 
-  constructor(bytes: Uint8Array, start = 0, end = bytes.length) {
+  /** `bodies` has the content of the byte arrays of which `bytes` has only the header, by that header's offset from `start`. */
+  constructor(bytes: Uint8Array, start = 0, end = bytes.length, bodies?: ReadonlyMap<number, Uint8Array>) {
     // Convert a Buffer to a plain Uint8Array. The reader copies bytes with `slice`, and `Buffer.slice` would return a
     // view instead of a copy.
     this.#bytes = Buffer.isBuffer(bytes) ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length) : bytes
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#at = start
     this.#end = end
+    this.#start = start
+    this.#bodies = bodies
+    this.#raw = this.#bytes
   }
 
   get offset(): number {
@@ -118,10 +125,13 @@ export class Reader {
       head = 5
       size = this.#ensure(5) ? this.#view.getUint32(at + 1) : 0
     } else throw this.mismatch('a string', at)
-    this.#ensure(head + size)
-    this.rawStart = at + head
-    this.rawEnd = at + head + size
-    this.#at = this.rawEnd
+    const body = this.#bodies?.get(at - this.#start)
+    const length = body === undefined ? head + size : head
+    this.#ensure(length)
+    this.#raw = body ?? this.#bytes
+    this.rawStart = body === undefined ? at + head : 0
+    this.rawEnd = this.rawStart + size
+    this.#at += length
   }
 
   /** Reads a UTF-8 string. Invalid bytes become U+FFFD. */
@@ -132,24 +142,25 @@ export class Reader {
     if (end - start <= SHORT_TEXT) {
       let text = ''
       for (let i = start; i < end; i++) {
-        const byte = this.#bytes[i] ?? 0
-        if (byte > 0x7f) return utf8.decode(this.#bytes.subarray(start, end))
+        const byte = this.#raw[i] ?? 0
+        if (byte > 0x7f) return utf8.decode(this.#raw.subarray(start, end))
         text += String.fromCharCode(byte)
       }
       return text
     }
-    return utf8.decode(this.#bytes.subarray(start, end))
+    return utf8.decode(this.#raw.subarray(start, end))
   }
 
-  /** Reads bytes as a copy, so that the input can be freed. */
-  bytes(): Uint8Array<ArrayBuffer> {
-    return new Uint8Array(this.view())
+  /** Reads bytes that share their memory with no others, so that the input can be freed. */
+  bytes(): Uint8Array {
+    const view = this.view()
+    return this.#raw === this.#bytes ? new Uint8Array(view) : view
   }
 
   /** Reads bytes without copying. The view keeps the entire input in memory. */
   view(): Uint8Array {
     this.raw()
-    return this.#bytes.subarray(this.rawStart, this.rawEnd)
+    return this.#raw.subarray(this.rawStart, this.rawEnd)
   }
 
   /**
@@ -191,8 +202,9 @@ export class Reader {
     const shape: TokenShape = { head: 0, body: 0, children: 0 }
     for (let pending = 1; pending > 0; pending--) {
       if (!readShape(this.#bytes, this.#at, this.#end, shape)) throw this.#truncated()
-      this.#ensure(shape.head + shape.body)
-      this.#at += shape.head + shape.body
+      const length = this.#bodies?.has(this.#at - this.#start) ? shape.head : shape.head + shape.body
+      this.#ensure(length)
+      this.#at += length
       pending += shape.children
     }
   }
@@ -209,7 +221,7 @@ export class Reader {
   /** Whether the content last read by `raw` equals `content`. */
   rawEquals(content: Uint8Array): boolean {
     if (this.rawEnd - this.rawStart !== content.length) return false
-    for (let i = 0; i < content.length; i++) if (this.#bytes[this.rawStart + i] !== content[i]) return false
+    for (let i = 0; i < content.length; i++) if (this.#raw[this.rawStart + i] !== content[i]) return false
     return true
   }
 

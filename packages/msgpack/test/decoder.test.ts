@@ -1,3 +1,4 @@
+import { releaseBuffer } from '@cluster/runtime/buffers'
 import { SeededRandom } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
 import {
@@ -51,6 +52,59 @@ describe('incremental decoding', () => {
       while (decoder.hasValue()) seen.push(decoder.read(bytesView()))
     }
     expect(values.map((value, i) => value.equals(seen[i] ?? new Uint8Array()))).toEqual(values.map(() => true))
+  })
+
+  test('releasing a value that was read harms no other, however the input is cut and even if its memory is reused', () => {
+    const fields = { name: field('n', text()), parts: field('p', array(bytesView())), last: field('z', bytes()) }
+    const [sent, known] = [struct('ugorji', { ...fields, skipped: field('s', bytes()) }), struct('ugorji', fields)]
+    let freed = 0
+    for (let seed = 1; seed <= 30; seed++) {
+      const random = new SeededRandom(seed)
+      const pool = random.bytes(4_096)
+      const size = () => (random.chance(0.5) ? random.int(0, 50) : random.int(32_000, 70_000))
+      const some = () => Buffer.alloc(size(), pool.subarray(random.int(0, 4_000)))
+      const values = Array.from({ length: 6 }, () => ({
+        name: 'é'.repeat(size()),
+        parts: Array.from({ length: random.int(0, 3) }, some),
+        skipped: some(),
+        last: some(),
+      }))
+      const all = Buffer.concat(values.map((value) => sent.encode(value)))
+      const decoder = new Decoder()
+      for (let at = 0; at < all.length; ) {
+        const chunk = Buffer.from(all.subarray(at, at + random.int(1, random.chance(0.3) ? 5 : 60_000)))
+        at += chunk.length
+        if (random.chance(0.5)) decoder.push(chunk)
+        else {
+          decoder.append(chunk)
+          chunk.fill(0)
+        }
+        while (decoder.hasValue()) {
+          const [found, wanted] = [decoder.read(known), values.shift()]
+          expect(found.name === wanted?.name, `seed ${seed}`).toBe(true)
+          const expected = [...(wanted?.parts ?? []), wanted?.last]
+          for (const [i, part] of [...found.parts, found.last].entries()) {
+            expect(expected[i]?.equals(part), `seed ${seed}`).toBe(true)
+            const { length } = part
+            releaseBuffer(part)
+            if (part.length < length) freed++
+          }
+        }
+      }
+      expect([values.length, decoder.buffered]).toEqual([0, 0])
+    }
+    expect(freed).toBeGreaterThan(100)
+  })
+
+  test('counts the large byte arrays of a value towards its limit', () => {
+    const frame = array(bytes()).encode(Array.from({ length: 3 }, () => new Uint8Array(40_000)))
+    const decoder = new Decoder({ maxValueBytes: 100_000 })
+    for (let at = 0; at < 80_000; at += 10_000) {
+      decoder.push(frame.subarray(at, at + 10_000))
+      expect([decoder.hasValue(), decoder.buffered]).toEqual([false, at + 10_000])
+    }
+    decoder.push(frame.subarray(80_000, 80_100))
+    expect(() => decoder.hasValue()).toThrow(expect.objectContaining({ code: 'too-large' }))
   })
 
   test('does not allocate the size that a sender merely declares', () => {
