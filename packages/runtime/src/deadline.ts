@@ -15,12 +15,13 @@ export interface DeadlineOptions {
  */
 export class Deadline implements Disposable {
   readonly #clock: Clock
-  readonly #ms: number
+  #ms: number
   readonly #options: DeadlineOptions
   readonly #control = new AbortController()
   #since: number
   #timer: Timer | undefined
   #hasPassed = false
+  #isEnded = false
 
   constructor(clock: Clock, ms: number, options: DeadlineOptions = {}) {
     this.#clock = clock
@@ -51,7 +52,15 @@ export class Deadline implements Disposable {
     this.#since = this.#clock.monotonic()
   }
 
+  /** Gives a deadline without a timeout one, which starts now. */
+  setLimit(ms: number): void {
+    this.#ms = ms
+    this.restart()
+    if (!this.#isEnded) this.#arm(ms)
+  }
+
   end(): void {
+    this.#isEnded = true
     this.#timer?.cancel()
     this.#options.signal?.removeEventListener('abort', this.#onAbort)
   }

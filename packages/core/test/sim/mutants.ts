@@ -211,9 +211,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'the nodes of a lease link to none of its blocks',
     violates: ['add'],
     seed: 48,
-    edits: [
-      { file: '../../replica/src/blocks/store/writer.ts', right: 'rawLinks(batches.flatMap(cidsOf))', wrong: '[]' },
-    ],
+    edits: [{ file: '../../replica/src/blocks/store/writer.ts', right: 'rawLinks(cidsOf(leased(refs)))', wrong: '[]' }],
   },
   'lease-ends-before-pin': {
     bug: 'a lease ends with its upload, before IPFS has pinned the content',

@@ -52,7 +52,7 @@ interface Usage {
   idle?: Timer
 }
 
-const sizeOf = (blocks: readonly BlockRef[]): number => blocks.reduce((sum, { size }) => sum + size, 0)
+export const sizeOf = (blocks: readonly BlockRef[]): number => blocks.reduce((sum, { size }) => sum + size, 0)
 
 /**
  * Shares this peer's room among uploads, batch by batch. When it runs out, the largest upload fails, and the others
@@ -68,15 +68,24 @@ export class UploadRoom {
     this.#deps = deps
   }
 
-  /** Runs the `write` of a batch once there is room for it. Throws PEER_FULL, upon which the lease must end. */
-  async admit<T>(batch: BatchRequest, options: AbortOptions, write: () => Promise<T>): Promise<T> {
+  /**
+   * Runs the `write` of a batch once there is room for it. That names the blocks which it leaves to a later write. Throws
+   * PEER_FULL, upon which the lease must end.
+   */
+  async admit<T>(
+    batch: BatchRequest,
+    options: AbortOptions,
+    write: (postpone: (blocks: readonly BlockRef[]) => void) => Promise<T>,
+  ): Promise<T> {
     const usage = this.#usageOf(batch.upload)
     await this.#assertPossible(batch, usage, options)
     using _room = await this.#take(batch, usage, options)
     const before = usage.bytes
     usage.bytes += sizeOf(batch.blocks)
     try {
-      return await write()
+      return await write((blocks) => {
+        usage.bytes -= sizeOf(blocks)
+      })
     } catch (cause) {
       if (!isClusterError(cause, 'IPFS_NO_SPACE')) throw cause
       throw this.#refuse(usage, partOf(before, sizeOf(batch.blocks)), errorText(cause), cause)

@@ -85,7 +85,7 @@ class Peer {
       capacity: {
         room: async () => this.room,
         sizes: { stored: () => {} },
-        uploads: { admit: (_, __, write) => write(), recovered: () => {}, end: () => {} },
+        uploads: { admit: (_, __, write) => write(() => {}), recovered: () => {}, end: () => {} },
       },
       ledger: new Ledger(this.ledger),
       links: { reaches: async () => false },
@@ -516,6 +516,60 @@ describe('small uploads', () => {
   })
 })
 
+describe.each([{}, { isEmbedded: true, keepsPins: true }])('a batch whose sender stalls (%o)', (kind) => {
+  /** Sends `one`, and `two` once the result is resolved. `three` is omitted. */
+  async function stalled() {
+    const [peer, rest] = [new Peer(kind), Promise.withResolvers<void>()]
+    async function* blocks() {
+      yield one
+      await rest.promise
+      yield two
+    }
+    await peer.store.storeAll({ upload: 'earlier', blocks: [three] })
+    await peer.store.beginUpload(plainTerms('u'))
+    const storing = peer.store.storeBatch(batch('u', [one, two, three], blocks()))
+    await settle()
+    return { peer, rest, storing }
+  }
+
+  it('has its first blocks written, lets a collection pass at once, and ends with all blocks leased', async () => {
+    const { peer, rest, storing } = await stalled()
+    expect(peer.node.has(one.cid)).toBe(true)
+    expect(await peer.keeps(one)).toBe(true)
+    rest.resolve()
+    await storing
+    await peer.store.endUpload({ upload: 'earlier', roots: [] })
+    expect([await peer.keeps(one), await peer.keeps(two), await peer.keeps(three)]).toEqual([true, true, true])
+  })
+
+  it('ends its write after a second, and takes one more for the rest', async () => {
+    const { peer, rest, storing } = await stalled()
+    expect(peer.ledger.marks.size).toBe(1)
+    await peer.clock.advance(1_000)
+    await settle()
+    expect(peer.ledger.marks.size).toBe(2)
+    await peer.clock.advance(10_000)
+    rest.resolve()
+    await storing
+    expect(peer.ledger.marks.size).toBe(3)
+  })
+
+  it('fails with its stream, and leases what has arrived', async () => {
+    const { peer, rest, storing } = await stalled()
+    rest.reject(new Error('reset'))
+    await expect(storing).rejects.toThrow('reset')
+    expect(await peer.keeps(one)).toBe(true)
+  })
+
+  it('fails if a collection has meanwhile removed a block that it leaves out', async () => {
+    const { peer, rest, storing } = await stalled()
+    await peer.store.endUpload({ upload: 'earlier', roots: [] })
+    expect(await peer.keeps(three)).toBe(false)
+    rest.resolve()
+    await expect(storing).rejects.toMatchObject({ code: 'CONTENT_NOT_HERE' })
+  })
+})
+
 describe('blocks that their owner frees', () => {
   const large = Array.from({ length: 40 }, (_, i) => rawBlock(`${i}`.padEnd(256 * 1024)))
   const sizesOf = (buffers: readonly Uint8Array[]) => new Set(buffers.map(({ length }) => length))
@@ -554,11 +608,13 @@ it('replaces a corrupt copy of a block that is sent without a query', async () =
   expect([node.has(one.cid), node.has(two.cid)]).toEqual([true, true])
 })
 
-it('refuses an empty stream, and a batch with more blocks than its header', async () => {
+it('refuses an empty stream, and a batch with other blocks than its header', async () => {
   const { store } = new Peer()
   await expect(store.storeStream(stream([]))).rejects.toThrow('no blocks')
   await store.beginUpload(plainTerms('u'))
   await expect(store.storeBatch(batch('u', [one], [one, two]))).rejects.toMatchObject({ code: 'BAD_REQUEST' })
+  for (const sent of [two, { cid: one.cid, data: new Uint8Array(100) }])
+    await expect(store.storeBatch(batch('u', [one], [sent]))).rejects.toThrow('not among the 1 of its header')
 })
 
 it('a leaving peer begins no upload, awaits the pins of the others, and gives up those that have stalled', async () => {

@@ -34,6 +34,8 @@ export interface Lease extends BeginUpload {
   /** Roots that need no node, since IPFS had already pinned them. */
   readonly pinnedRoots: CidText[]
   bytes: number
+  /** Whether a write has begun, which leaves blocks behind even if it fails. */
+  hasBlocks?: boolean
   calls: number
   /** In monotonic milliseconds. */
   readonly begunAt: number
@@ -194,7 +196,7 @@ export class Leases implements HoldSource {
     this.#leases.delete(lease.upload)
     this.#deps.capacity.uploads.end(lease)
     if (mayBeWanted(lease)) for (const { cid } of lease.nodes) this.#deps.autoGc?.spare(cid)
-    else if (lease.roots === undefined && lease.bytes > 0) this.#deps.autoGc?.addLeftovers()
+    else if (lease.roots === undefined && (lease.bytes > 0 || lease.hasBlocks)) this.#deps.autoGc?.addLeftovers()
     for (const root of lease.roots ?? []) this.#forget(lease, root)
     for (const node of lease.nodes) this.#nodes.release(node)
   }

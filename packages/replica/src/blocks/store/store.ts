@@ -28,16 +28,25 @@ import {
 import { Batches, type Loop, pause, unlessAborted, untilAborted, type Workers, within } from '@cluster/runtime'
 import { borrowBuffers, Loans } from '@cluster/runtime/buffers'
 import type { CID } from 'multiformats/cid'
-import type { UploadRoom } from '../../capacity/upload-room.ts'
+import { sizeOf, type UploadRoom } from '../../capacity/upload-room.ts'
 import type { Holds } from '../../holds.ts'
 import { confirms, hadReplica, type Ledger } from '../../tracker/ledger.ts'
 import type { BlockReader } from '../read/reader.ts'
 import type { VerifiedBlocks } from '../verified.ts'
+import { Arrivals } from './arrivals.ts'
 import { WriteGate } from './gate.ts'
 import { LeaseNodes, type LeaseNodesDeps } from './lease-nodes.ts'
 import { type Lease, Leases, type LeasesDeps, plainTerms } from './leases.ts'
 import { refsOf, StoredCopies } from './stored-copies.ts'
-import { type Batch, fetchBatch, fetchDags, type WriterDeps, writeBatches, writeGroup } from './writer.ts'
+import {
+  type Batch,
+  fetchBatch,
+  fetchDags,
+  type WholeBatch,
+  type WriterDeps,
+  writeBatches,
+  writeGroup,
+} from './writer.ts'
 
 /** An upload of more blocks shares its write with no other. */
 const SHARED_BLOCKS = 64
@@ -82,7 +91,7 @@ export class BlockStore {
   readonly #deps: BlockStoreDeps & { readonly gate: WriteGate; readonly leases: Leases; readonly copies: StoredCopies }
   readonly #nodes: LeaseNodes
   /** The small uploads that arrive together, as their sender has grouped them. */
-  readonly #groups = new Batches<Batch, void>(SHARED_UPLOADS, (calls, options) =>
+  readonly #groups = new Batches<WholeBatch, void>(SHARED_UPLOADS, (calls, options) =>
     writeGroup(this.#deps, calls, options),
   )
   readonly #catchUps: Loop
@@ -135,33 +144,26 @@ export class BlockStore {
    * CONTENT_NOT_HERE if some are neither sent nor found.
    */
   async storeBatch(messages: AsyncIterable<BatchMessage>, options: WriteOptions = {}): Promise<void> {
-    const { leases } = this.#deps
+    const { leases, capacity, clock } = this.#deps
     const iterator = messages[Symbol.asyncIterator]()
     const header: BatchMessage['header'] = (await iterator.next()).value?.header
     if (header === undefined) return refuse('the batch has no header')
     const lease = leases.running(header.upload)
     using _ = leases.use(lease)
-    const blocks: Block[] = []
-    let bytes = 0
-    using loans = new Loans()
-    for await (const { block } of { [Symbol.asyncIterator]: () => iterator }) {
-      if (block === undefined) continue
-      if (bytes > BATCH_BYTES || blocks.push(block) > header.blocks.length)
-        refuse(`the batch exceeds ${BATCH_BYTES} bytes, or the ${header.blocks.length} blocks of its header`)
-      bytes += block.data.length
-      loans.add(block.data)
-    }
-    const sent = new Set(blocks.map(({ cid }) => cid))
-    const omitted = header.blocks.filter(({ cid }) => !sent.has(cid))
-    await this.#store({ ...header, lease, blocks, omitted, isHashed: options.isHashed }, options)
+    using blocks = new Arrivals(header.blocks, { [Symbol.asyncIterator]: () => iterator }, clock)
+    const batch = { ...header, lease, refs: header.blocks, blocks, isHashed: options.isHashed }
+    await blocks.begun
+    const late = await this.#store(batch, options)
+    // A slow sender's other blocks wait in memory, so that a batch takes two nodes at most.
+    await blocks.ended
+    if (late.length > 0) await this.#store({ ...batch, refs: late }, options)
+    if (blocks.last !== undefined) capacity.sizes.stored(blocks.last)
   }
 
   /** Begins a small upload, and stores all its blocks. Its lease lasts a minute, unless it is renewed. */
   async storeAll({ upload, blocks }: SmallUpload, options: WriteOptions = {}): Promise<void> {
     const lease = this.#begin(plainTerms(upload), { isShort: true })
-    await this.#releasingOnError(lease, () =>
-      this.#store({ lease, blocks, omitted: [], isHashed: options.isHashed }, options),
-    )
+    await this.#releasingOnError(lease, () => this.#storeWhole(lease, blocks, options))
   }
 
   /**
@@ -177,7 +179,7 @@ export class BlockStore {
       // The next batch arrives while this one is written.
       for await (const blocks of batchesOf(untilAborted(stream, options.signal))) {
         await writing
-        writing = this.#store({ lease, blocks, omitted: [] }, options)
+        writing = this.#storeWhole(lease, blocks, options)
         writing.catch((err: unknown) => failed.abort(err))
         lease.tail = blocks.map(({ cid }) => cid)
       }
@@ -308,28 +310,29 @@ export class BlockStore {
     return this.#deps.leases.begin(terms, kind)
   }
 
-  async #store(
-    {
-      lease,
-      blocks,
-      omitted,
-      restBytes = 0,
-      fetches,
-      isHashed,
-    }: Omit<Batch, 'bytes'> & Pick<BatchHeader, 'restBytes' | 'fetches'>,
-    options: AbortOptions,
-  ): Promise<void> {
-    const { leases, capacity } = this.#deps
+  async #storeWhole(lease: Lease, blocks: readonly Block[], options: WriteOptions): Promise<void> {
     using _ = borrowBuffers(blocks.map(({ data }) => data))
-    const refs = [...refsOf(blocks), ...omitted]
-    const batch = { lease, blocks, omitted, isHashed, bytes: refs.reduce((sum, { size }) => sum + size, 0) }
+    await this.#store({ lease, refs: refsOf(blocks), blocks, isHashed: options.isHashed }, options)
+    for (const last of blocks.slice(-1)) this.#deps.capacity.sizes.stored(last)
+  }
+
+  /** Returns the blocks that have not arrived in time. */
+  async #store(
+    { restBytes = 0, fetches, ...batch }: Batch & Pick<BatchHeader, 'restBytes' | 'fetches'>,
+    options: AbortOptions,
+  ): Promise<readonly BlockRef[]> {
+    const { leases, capacity } = this.#deps
+    const { lease, refs, blocks } = batch
     // A shared node lasts as long as the longest of its leases.
-    const isShared = lease.isShort && lease.bytes + batch.bytes <= SHARED_BYTES && refs.length <= SHARED_BLOCKS
+    const isShared = lease.isShort && lease.bytes + sizeOf(refs) <= SHARED_BYTES && refs.length <= SHARED_BLOCKS
+    let late: readonly BlockRef[] = []
     try {
-      await capacity.uploads.admit({ upload: lease.upload, blocks: refs, restBytes }, options, async () => {
+      await capacity.uploads.admit({ upload: lease.upload, blocks: refs, restBytes }, options, async (postpone) => {
         if (refs.length === 0) return
         if (fetches) return fetchBatch(this.#deps, batch, options)
-        await (isShared ? this.#groups.call(batch, options) : writeBatches(this.#deps, [batch], options))
+        if (isShared && !(blocks instanceof Arrivals)) return this.#groups.call({ ...batch, blocks }, options)
+        late = await writeBatches(this.#deps, [batch], options)
+        postpone(late)
       })
     } catch (err) {
       // This peer is dropped from the upload, and is about to collect garbage, perhaps before the upload has ended.
@@ -337,7 +340,7 @@ export class BlockStore {
       throw err
     }
     leases.running(lease.upload)
-    for (const last of blocks.slice(-1)) capacity.sizes.stored(last)
+    return late
   }
 
   async #releasingOnError(lease: Lease, work: () => Promise<void>): Promise<void> {

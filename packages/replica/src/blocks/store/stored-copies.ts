@@ -38,6 +38,16 @@ export interface LookupOptions extends AbortOptions {
   readonly readsAll?: boolean | undefined
 }
 
+/** What IPFS has of the blocks of a write. */
+interface Found {
+  /** The write must replace these, or fail. */
+  readonly corrupt: ReadonlySet<CidText>
+  /** Throws CONTENT_NOT_HERE unless the blocks are stored and intact. */
+  assertPresent(omitted: readonly BlockRef[]): Promise<void>
+  /** Call this for each block that has been written. */
+  onStored(cid: CidText): void
+}
+
 export const refsOf = (blocks: readonly Block[]): readonly BlockRef[] =>
   blocks.map(({ cid, data }) => ({ cid, size: data.length }))
 
@@ -64,23 +74,21 @@ export class StoredCopies {
     return states
   }
 
-  /**
-   * Runs `write`, which stores the blocks. It is given those of which IPFS has corrupt copies, and must replace them or
-   * throw. The lookup comes first, when few blocks have to be read.
-   */
-  async write(
-    blocks: readonly BlockRef[],
-    options: LookupOptions,
-    write: (corrupt: ReadonlySet<CidText>) => Promise<void>,
-  ): Promise<void> {
-    const { ipfs, verified } = this.#deps
+  /** Call this before the blocks are written, when few of them have to be read. */
+  async check(blocks: readonly BlockRef[], options: LookupOptions): Promise<Found> {
+    const { ipfs, gate, verified } = this.#deps
+    const [outdated, onStored] = [gate.closing, verified.begin('upload')]
     // Without an index, a corrupt block looks like a missing one.
-    if (!ipfs.indexesBlocks()) return write(new Set())
-    const onIntact = verified.begin('upload')
-    const unknown = blocks.filter(({ cid }) => this.#takeAnswer(cid, options) !== BLOCK_STATE.missing)
-    const states = await this.#lookUp(unknown, options)
-    await write(new Set(unknown.flatMap(({ cid }, i) => (states[i] === BLOCK_STATE.corrupt ? [cid] : []))))
-    for (const { cid } of blocks) onIntact(cid)
+    const isIndexed = ipfs.indexesBlocks()
+    const states = isIndexed ? await this.#statesOf(blocks, options) : new Map<CidText, number>()
+    const corrupt = new Set(states.keys().filter((cid) => states.get(cid) === BLOCK_STATE.corrupt))
+    const assertPresent = async (omitted: readonly BlockRef[]): Promise<void> => {
+      const unknown = omitted.filter(({ cid }) => outdated.aborted || states.get(cid) !== BLOCK_STATE.present)
+      const now = await this.#statesOf(unknown, options)
+      const lacking = unknown.find(({ cid }) => now.get(cid) !== BLOCK_STATE.present)
+      if (lacking !== undefined) throw new ClusterError('CONTENT_NOT_HERE', { cid: lacking.cid })
+    }
+    return { corrupt, assertPresent, onStored: isIndexed ? onStored : () => {} }
   }
 
   /** Overwrites a copy if it is still corrupt after the write. That often replaces it, even an unreadable one. */
@@ -90,12 +98,12 @@ export class StoredCopies {
     if (read.bad > 0) throw new ClusterError('IPFS_FAILED', { why: read.why })
   }
 
-  /** Throws CONTENT_NOT_HERE unless the blocks are stored and intact. */
-  async assertPresent(blocks: readonly BlockRef[], options: LookupOptions): Promise<void> {
-    const unknown = blocks.filter(({ cid }) => this.#takeAnswer(cid, options) !== BLOCK_STATE.present)
-    const states = await this.#lookUp(unknown, options)
-    const lacking = unknown.find((_, i) => states[i] !== BLOCK_STATE.present)
-    if (lacking !== undefined) throw new ClusterError('CONTENT_NOT_HERE', { cid: lacking.cid })
+  async #statesOf(blocks: readonly BlockRef[], options: LookupOptions): Promise<Map<CidText, number | undefined>> {
+    const states = new Map(blocks.map(({ cid }) => [cid, this.#takeAnswer(cid, options)]))
+    const unknown = blocks.filter(({ cid }) => states.get(cid) === undefined)
+    const found = await this.#lookUp(unknown, options)
+    for (const [i, { cid }] of unknown.entries()) states.set(cid, found[i])
+    return states
   }
 
   #takeAnswer(cid: CidText, { readsAll }: LookupOptions): number | undefined {

@@ -15,11 +15,13 @@ import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { type BatchedCall, Deadline } from '@cluster/runtime'
 import { borrowBuffers, keepable } from '@cluster/runtime/buffers'
 import type { CID } from 'multiformats/cid'
+import { sizeOf } from '../../capacity/upload-room.ts'
 import type { Ledger } from '../../tracker/ledger.ts'
+import { Arrivals } from './arrivals.ts'
 import type { WriteGate } from './gate.ts'
 import type { Lease, Leases } from './leases.ts'
 import { encodeNode, rawLinks } from './node-format.ts'
-import { refsOf, type StoredCopies } from './stored-copies.ts'
+import type { StoredCopies } from './stored-copies.ts'
 
 /**
  * A pin that relies on blocks which were not sent is given up after this long without progress, and the caller then
@@ -31,17 +33,17 @@ const BATCH_STALL_MS = 2_000
 /** What IPFS fetches by itself shows only in measurements of the disk. With less room, it gets only blocks that are counted. */
 const FETCH_ROOM = 1_000_000_000
 
-/** Blocks of one upload, all in memory. */
+/** Blocks of one upload. */
 export interface Batch {
   readonly lease: Lease
-  readonly blocks: readonly Block[]
-  /** The blocks that the sender has left out, since this peer had them. */
-  readonly omitted: readonly BlockRef[]
+  /** All its blocks, including those that the sender leaves out because this peer has them. */
+  readonly refs: readonly BlockRef[]
+  readonly blocks: readonly Block[] | Arrivals
   /** Whether this peer has already checked `blocks` against their CIDs. */
   readonly isHashed?: boolean | undefined
-  /** Including the omitted blocks. */
-  readonly bytes: number
 }
+
+export type WholeBatch = Batch & { readonly blocks: readonly Block[] }
 
 export interface WriterDeps {
   /** Without the guard for disk space, which would report the nodes of a lease as pins that do not fit. */
@@ -53,37 +55,61 @@ export interface WriterDeps {
 
 type Deps = WriterDeps & { readonly gate: WriteGate; readonly leases: Leases; readonly copies: StoredCopies }
 
-/** The only path on which this peer writes uploaded blocks to IPFS. The batches share one node, which each of their leases retains. */
-export function writeBatches(deps: Deps, batches: readonly Batch[], options: AbortOptions): Promise<void> {
-  const { ipfs, gate, copies, clock } = deps
-  const omitted = batches.flatMap((batch) => batch.omitted)
-  const sent = batches.flatMap((batch) => batch.blocks)
-  const lookup = { ...options, readsAll: batches.some(({ lease }) => lease.verifies) }
+/**
+ * The only path on which this peer writes uploaded blocks to IPFS. The batches share one node, which each of their leases
+ * retains. It comes last, and links to the blocks that have arrived in time. Returns the others.
+ */
+export async function writeBatches(deps: Deps, batches: readonly Batch[], options: AbortOptions): Promise<BlockRef[]> {
+  const { ipfs, gate, copies, leases, clock } = deps
+  const refs = batches.flatMap((batch) => batch.refs)
+  const found = await copies.check(refs, { ...options, readsAll: batches.some(({ lease }) => lease.verifies) })
   const isHashed = batches.every((batch) => batch.isHashed)
   const isPinned = batches.some(({ lease }) => ipfs.leaseProtection(lease) === 'pin')
-  const put = async (node: Block) => {
-    const expired = () => new ClusterError('CONTENT_NOT_HERE', { cid: omitted[0]?.cid ?? '' })
-    using stall = new Deadline(clock, omitted.length > 0 ? STALL_MS : 0, { signal: options.signal, expired })
+  const sent = new Set<CidText>()
+  const replacements: Block[] = []
+  let late: BlockRef[] = []
+  async function* sentBlocks(closing: AbortSignal): AsyncGenerator<Block> {
+    for (const { blocks } of batches)
+      for await (const block of blocks instanceof Arrivals ? blocks.take(closing) : blocks) {
+        sent.add(block.cid)
+        if (found.corrupt.has(block.cid)) replacements.push({ cid: block.cid, data: keepable(block.data) })
+        yield block
+      }
+  }
+  const put = async (closing: AbortSignal, addNode: AddNode): Promise<void> => {
+    for (const { lease } of batches) leases.running(lease.upload).hasBlocks = true
+    const expired = () =>
+      new ClusterError('CONTENT_NOT_HERE', { cid: refs.find(({ cid }) => !sent.has(cid))?.cid ?? '' })
+    using stall = new Deadline(clock, 0, { signal: options.signal, expired })
     const { signal } = stall
-    const blocks = isPinned || !isIdentity(parseCid(node.cid)) ? [...sent, node] : sent
-    if (blocks.length > 0) await ipfs.blockPut(each(blocks), { signal, pinsLast: isPinned, isHashed })
+    let node: Block | undefined
+    async function* blocksAndNode(): AsyncGenerator<Block> {
+      yield* sentBlocks(closing)
+      const unsent = refs.filter(({ cid }) => !sent.has(cid))
+      if (batches.some(({ blocks }) => blocks instanceof Arrivals && !blocks.isExhausted)) late = unsent
+      else if (unsent.length > 0) {
+        await found.assertPresent(unsent)
+        stall.setLimit(STALL_MS)
+      }
+      const leased = (all: readonly BlockRef[]) => (late.length > 0 ? all.filter(({ cid }) => sent.has(cid)) : all)
+      const shares = batches.map((batch) => ({ lease: batch.lease, refs: leased(batch.refs) }))
+      node = await addNode(shares, rawLinks(cidsOf(leased(refs))))
+      if (isPinned || sent.size === 0 || !isIdentity(parseCid(node.cid))) yield node
+    }
+    await ipfs.blockPut(blocksAndNode(), { signal, pinsLast: isPinned, isHashed })
+    if (node === undefined) throw new ClusterError('IPFS_FAILED', { why: 'the connector has not taken all blocks' })
     if (isPinned) await ipfs.pin(pinOf(node.cid), { signal, isOffline: true })
   }
-  return copies.write(refsOf(sent), lookup, async (corrupt) => {
-    await gate.pass(async () => {
-      await copies.assertPresent(omitted, lookup)
-      const links = rawLinks(batches.flatMap(cidsOf))
-      await withNode(deps, batches, { links, isPinned }, put)
-    }, options)
-    for (const block of sent)
-      if (corrupt.has(block.cid)) await copies.replace({ cid: block.cid, data: keepable(block.data) }, options)
-  })
+  await gate.pass((closing) => withNode(deps, isPinned, (addNode) => put(closing, addNode)), options)
+  for (const block of replacements) await copies.replace(block, options)
+  for (const cid of sent) found.onStored(cid)
+  return late
 }
 
 /** Writes the batches of several uploads together. An error of one fails no other. */
 export async function writeGroup(
   deps: Deps,
-  calls: readonly BatchedCall<Batch, void>[],
+  calls: readonly BatchedCall<WholeBatch, void>[],
   options: AbortOptions,
 ): Promise<void> {
   // The write goes on if one of its calls is aborted.
@@ -102,20 +128,20 @@ export async function writeGroup(
   }
 }
 
-/** Has IPFS fetch the omitted blocks of a batch. Throws CONTENT_NOT_HERE if the caller has to send them. */
-export function fetchBatch(deps: Deps, batch: Batch, options: AbortOptions): Promise<void> {
-  const fetch = { links: rawLinks(cidsOf(batch)), bytes: batch.bytes, bytesMax: Infinity, stallMs: BATCH_STALL_MS }
-  return deps.copies.write(batch.omitted, { ...options, readsAll: batch.lease.verifies }, async (corrupt) => {
-    // IPFS would not fetch a block of which it has a corrupt copy.
-    if (corrupt.size > 0 || !(await tryFetch(deps, batch.lease, fetch, options)))
-      throw new ClusterError('CONTENT_NOT_HERE', { cid: batch.omitted[0]?.cid ?? '' })
-  })
+/** Has IPFS fetch the blocks of a batch. Throws CONTENT_NOT_HERE if the caller has to send them. */
+export async function fetchBatch(deps: Deps, { lease, refs }: Batch, options: AbortOptions): Promise<void> {
+  const fetch = { links: rawLinks(cidsOf(refs)), refs, bytesMax: Infinity, stallMs: BATCH_STALL_MS }
+  const found = await deps.copies.check(refs, { ...options, readsAll: lease.verifies })
+  // IPFS would not fetch a block of which it has a corrupt copy.
+  if (found.corrupt.size > 0 || !(await tryFetch(deps, lease, fetch, options)))
+    throw new ClusterError('CONTENT_NOT_HERE', { cid: refs[0]?.cid ?? '' })
+  for (const { cid } of refs) found.onStored(cid)
 }
 
 interface Fetch {
   readonly links: readonly CID[]
-  /** The size, if it is known. */
-  readonly bytes?: number
+  /** The blocks, if they are known. */
+  readonly refs?: readonly BlockRef[]
   readonly bytesMax: number
   readonly stallMs?: number
   readonly members?: ReadAhead | undefined
@@ -138,7 +164,7 @@ export async function fetchDags(deps: Deps, lease: Lease, fetch: Fetch, options:
 async function tryFetch(
   deps: Deps,
   lease: Lease,
-  { links, bytes = 0, bytesMax, stallMs = STALL_MS, members, isMostlyStored }: Fetch,
+  { links, refs = [], bytesMax, stallMs = STALL_MS, members, isMostlyStored }: Fetch,
   options: AbortOptions,
 ): Promise<boolean | undefined> {
   const { ipfs, gate, capacity, clock } = deps
@@ -150,7 +176,8 @@ async function tryFetch(
     using stall = new Deadline(clock, stallMs, options)
     const full = new AbortController()
     const signal = AbortSignal.any([stall.signal, full.signal, closing])
-    const fetch = async (node: Block) => {
+    const fetch = async (addNode: AddNode) => {
+      const node = await addNode([{ lease, refs }], links)
       await ipfs.blockPut(each([node]), { signal })
       await ipfs.pin(pinOf(node.cid), {
         signal,
@@ -167,7 +194,7 @@ async function tryFetch(
       })
     }
     try {
-      await withNode(deps, [{ lease, blocks: [], omitted: [], bytes }], { links, isPinned: true }, fetch)
+      await withNode(deps, true, fetch)
       return true
     } catch (err) {
       options.signal?.throwIfAborted()
@@ -193,30 +220,40 @@ function limitedTo(bytesMax: number, members: ReadAhead, full: AbortController):
   }
 }
 
-/** Gives the leases a new node, and records it before `write` stores it, so that it is found after a crash. */
-async function withNode(
-  { leases, ledger }: Deps,
-  batches: readonly Batch[],
-  { links, isPinned }: { readonly links: readonly CID[]; readonly isPinned: boolean },
-  write: (node: Block) => Promise<void>,
-): Promise<void> {
-  for (const { lease } of batches) leases.running(lease.upload)
-  const [terms] = batches.flatMap(({ lease: { upload, key, expiresAt, bytesMax }, bytes }) =>
-    key === '' ? [] : [{ 'ipfs-cluster-upload': upload, key, expires: expiresAt, bytes, bytesMax }],
-  )
-  const { cid, data } = encodeNode(links, terms)
-  const writing = ledger.set(cid, { state: 'temporary' }).then(() => write({ cid, data }))
-  const written = writing.then(
-    () => true,
-    () => false,
-  )
-  for (const batch of batches)
-    leases.attach(batch.lease, { cid, isPinned, written }, isPinned ? [] : [cid, ...cidsOf(batch)])
-  await writing
-  for (const { lease, bytes } of batches) lease.bytes += bytes
+type Share = Pick<Batch, 'lease' | 'refs'>
+type AddNode = (shares: readonly Share[], links: readonly CID[]) => Promise<Block>
+
+/** Runs `write`, which gives the leases a new node. That is recorded before it is stored, so that it is found after a crash. */
+async function withNode({ leases, ledger }: Deps, isPinned: boolean, write: (addNode: AddNode) => Promise<void>) {
+  const written = Promise.withResolvers<boolean>()
+  let added: { readonly shares: readonly Share[]; readonly recorded: Promise<void> } | undefined
+  let hasFailed = false
+  const addNode: AddNode = async (shares, links) => {
+    // A connector may read on in its stream after it has given up.
+    if (hasFailed) throw new Error('the write has failed')
+    for (const { lease } of shares) leases.running(lease.upload)
+    const [terms] = shares.flatMap(({ lease: { upload, key, expiresAt, bytesMax }, refs }) =>
+      key === '' ? [] : [{ 'ipfs-cluster-upload': upload, key, expires: expiresAt, bytes: sizeOf(refs), bytesMax }],
+    )
+    const { cid, data } = encodeNode(links, terms)
+    added = { shares, recorded: ledger.set(cid, { state: 'temporary' }) }
+    for (const { lease, refs } of shares)
+      leases.attach(lease, { cid, isPinned, written: written.promise }, isPinned ? [] : [cid, ...cidsOf(refs)])
+    await added.recorded
+    return { cid, data }
+  }
+  try {
+    await write(addNode)
+  } catch (err) {
+    hasFailed = true
+    void Promise.allSettled([added?.recorded]).then(() => written.resolve(false))
+    throw err
+  }
+  written.resolve(true)
+  for (const { lease, refs } of added?.shares ?? []) lease.bytes += sizeOf(refs)
 }
 
-const cidsOf = ({ blocks, omitted }: Batch): readonly CidText[] => [...blocks, ...omitted].map(({ cid }) => cid)
+const cidsOf = (refs: readonly BlockRef[]): readonly CidText[] => refs.map(({ cid }) => cid)
 
 async function* each<T>(values: readonly T[]): AsyncIterable<T> {
   yield* values
