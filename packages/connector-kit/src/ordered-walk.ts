@@ -1,5 +1,6 @@
 import type { BlockRun, ReadAhead, ReadAheadBuffer } from '@cluster/interface'
 import { decodeCid, isIdentity } from '@cluster/interface/forms'
+import { borrowBuffers, releaseBuffer } from '@cluster/runtime/buffers'
 import type { CID } from 'multiformats/cid'
 import { INLINE_DEPTH_MAX } from './links.ts'
 
@@ -7,7 +8,6 @@ import { INLINE_DEPTH_MAX } from './links.ts'
 const CHUNK_BYTES = 256 << 10
 const RUN_BLOCKS_MAX = 1_024
 const RUNS_PER_WINDOW = 4
-/** With more, blocks outlive V8's young generation, and each few megabytes cost a full garbage collection. */
 const HELD_BYTES_MAX = 6 << 20
 /** The rest is for blocks that were near until the links of an earlier block became known. */
 const WINDOW_SHARE = 2 / 3
@@ -24,6 +24,8 @@ export interface BlockGetter {
   (cid: CID): Promise<Uint8Array>
   /** With this, a walk reads runs of blocks, and calls the getter only for those that a run lacks. */
   readonly readAhead?: ReadAhead<CID> | undefined
+  /** The walk frees the blocks of its runs, so a value's bytes last only until the next value is asked for. */
+  readonly releasesRuns?: boolean | undefined
   /** Called for each block when its turn comes, which may be long after its read. Throws to refuse it. */
   readonly check?: ((cid: CID) => void) | undefined
   /** Without `readAhead`, lowers the number of blocks that a walk reads at a time. It is asked at each block. */
@@ -74,6 +76,8 @@ class Entry<Link extends Linked, Value> {
   route: 'run' | 'single' | 'inTurn'
   read: Read | undefined
   data: Uint8Array | undefined
+  /** Keeps `data`, whose buffer its neighbors may share. */
+  loan: Disposable | undefined
   outcome: { readonly value: Value } | { readonly err: unknown; readonly isUnread?: true } | undefined
   hasLinksListed = false
   /** The memory that the block and its links count as. */
@@ -145,6 +149,8 @@ class Frontier<Link extends Linked, Value> implements ReadAheadBuffer {
         if (this.#walk.isSkipped?.(entry.link)) this.#pass(entry)
         else if (entry.outcome !== undefined) {
           const value = this.#valueOf(entry.link, entry.outcome)
+          using _ = entry.loan
+          entry.loan = undefined
           this.#pass(entry)
           if (this.#untilPlan <= 0) this.#plan()
           yield value
@@ -185,11 +191,13 @@ class Frontier<Link extends Linked, Value> implements ReadAheadBuffer {
     this.#arrived.delete(entry)
     this.bytes -= entry.bytes
     entry.bytes = 0
-    entry.data = entry.outcome = undefined
+    entry.loan?.[Symbol.dispose]()
+    entry.data = entry.loan = entry.outcome = undefined
   }
 
   #arrive(entry: Entry<Link, Value>, data: Uint8Array): void {
     entry.data = data
+    if (this.#get.releasesRuns) entry.loan = borrowBuffers([data])
     entry.bytes = this.#get.readAhead === undefined ? CHUNK_BYTES : data.length + LINK_BYTES
     this.bytes += entry.bytes
     this.#arrived.add(entry)
@@ -198,7 +206,7 @@ class Frontier<Link extends Linked, Value> implements ReadAheadBuffer {
   #open(entry: Entry<Link, Value>, data: Uint8Array): void {
     try {
       const opened = this.#walk.open(entry.link, data)
-      if (opened instanceof Promise) void this.#expandLater(entry, opened)
+      if (opened instanceof Promise) void this.#expandLater(entry, data, opened)
       else this.#expand(entry, opened)
     } catch (err) {
       entry.outcome = { err }
@@ -206,16 +214,19 @@ class Frontier<Link extends Linked, Value> implements ReadAheadBuffer {
   }
 
   /** Meanwhile the block counts as being read. */
-  async #expandLater(entry: Entry<Link, Value>, opening: Promise<Opened<Link, Value>>): Promise<void> {
+  async #expandLater(entry: Entry<Link, Value>, data: Uint8Array, opening: Promise<Opened<Link, Value>>) {
+    using _ = borrowBuffers([data])
     const read: Read = { bytes: 0, request: { bytesMax: 0, isNeeded: false }, ended: Promise.withResolvers(), plan: 0 }
     entry.read = read
     const [result] = await Promise.allSettled([opening])
-    entry.read = undefined
     read.ended.resolve()
-    // The block has been skipped or dropped meanwhile.
-    if (entry.data === undefined) return
+    // The link has been skipped meanwhile.
+    if (entry.read !== read) return
+    entry.read = undefined
     if (result.status === 'fulfilled') this.#expand(entry, result.value)
     else entry.outcome = { err: result.reason, isUnread: true }
+    // The block has been dropped meanwhile, and is read again. Its links stay, since `open` may list them only once.
+    if (entry.data === undefined && entry.hasLinksListed) this.#drop(entry)
   }
 
   /** Puts the links of a block right after it. */
@@ -332,6 +343,7 @@ class Frontier<Link extends Linked, Value> implements ReadAheadBuffer {
       if (data !== undefined) this.#arrive(entry, data)
       else if (entry.route === 'run' && (i < run.length || run.length === 0)) entry.route = 'single'
     }
+    if (isRun && this.#get.releasesRuns) run.filter((data) => data !== undefined).forEach(releaseBuffer)
     try {
       // A plan goes through the whole window, which is too much for each single block.
       if (isRun || this.#singles === 0) this.#plan()

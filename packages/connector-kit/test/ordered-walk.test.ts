@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import type { ReadAheadBuffer } from '@cluster/interface'
+import { allocateBuffer } from '@cluster/runtime/buffers'
 import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
@@ -143,4 +144,77 @@ it('names the next blocks to a getter that prefetches, and reads one at a time',
     walk(Object.assign(plain, { prefetch: (cids: readonly CID[]) => void named.push(cids.length) })),
   )
   expect([Math.max(...named), seen.trips]).toEqual([15, 41])
+})
+
+const cidOf = (number: number): CID => CID.createV1(0x55, create(0, Uint8Array.of(number)))
+const storedCidOf = (number: number): CID => CID.createV1(0x55, create(0x12, Buffer.alloc(32, number)))
+const numberOf = (cid: CID) => cid.multihash.digest[0] ?? 0
+
+/** Each block is filled with its number. The blocks of a run share one buffer, as neighbors in a pack do. */
+function packOf(releasesRuns: boolean) {
+  const size = 256 * KIB
+  const seen = { runs: [] as Uint8Array[], buffer: undefined as ReadAheadBuffer | undefined }
+  const readAhead: BlockGetter['readAhead'] = {
+    async pull(cids, { bytesMax }) {
+      const some = cids.slice(0, Math.max(bytesMax / size, 1))
+      const run = allocateBuffer(some.length * size)
+      seen.runs.push(run)
+      return some.map((cid, i) => run.subarray(i * size, (i + 1) * size).fill(numberOf(cid)))
+    },
+    allow(buffer) {
+      seen.buffer = buffer
+      return Number.POSITIVE_INFINITY
+    },
+  }
+  const get = Object.assign(async () => new Uint8Array(), { readAhead, releasesRuns })
+  const links = Array.from({ length: 60 }, (_, i) => ({ cid: storedCidOf(i + 1) }))
+  const values = walkInOrder(get, {
+    root: { cid: cidOf(0) },
+    open: ({ cid }, data) => ({ value: data, links: numberOf(cid) === 0 ? links : [] }),
+  })
+  const isBlock = (data: Uint8Array, number: number) => Buffer.alloc(number && size, number).equals(data)
+  return { get, values, seen, isBlock }
+}
+
+it.each([60, 21])('frees its runs, but no block before the next is asked for, up to block %i', async (last) => {
+  const { values, seen, isBlock } = packOf(true)
+  let number = 0
+  for await (const data of values) {
+    if (number % 7 === 0) seen.buffer?.release()
+    await new Promise(setImmediate)
+    expect(isBlock(data, number)).toBe(true)
+    if (number++ === last) break
+  }
+  expect(number).toBe(last + 1)
+  expect(seen.runs.filter(({ length }) => length > 0)).toHaveLength(0)
+})
+
+it('frees nothing unless its getter asks for that', async () => {
+  const { values, isBlock } = packOf(false)
+  expect((await Array.fromAsync(values)).every(isBlock)).toBe(true)
+})
+
+it('follows the links of a block that was dropped while it was being opened', async () => {
+  const { get, seen } = packOf(true)
+  const opening = Promise.withResolvers<void>()
+  const unlisted = new Map([
+    [0, [1, 2]],
+    [2, [3]],
+  ])
+  const values = walkInOrder(get, {
+    root: { cid: cidOf(0) },
+    open({ cid }) {
+      const value = numberOf(cid)
+      const opened = { value, links: (unlisted.get(value) ?? []).map((link) => ({ cid: storedCidOf(link) })) }
+      unlisted.delete(value)
+      return value === 2 ? opening.promise.then(() => opened) : opened
+    },
+  })
+  const numbers: number[] = []
+  for await (const number of values) {
+    if (numbers.push(number) !== 2) continue
+    seen.buffer?.release()
+    opening.resolve()
+  }
+  expect(numbers).toEqual([0, 1, 2, 3])
 })

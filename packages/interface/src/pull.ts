@@ -1,6 +1,9 @@
 import type { CidText } from './pin.ts'
 
-/** The first few of the blocks that were asked for, in order, with undefined for each that the source lacks. */
+/**
+ * The first few of the blocks that were asked for, in order, with undefined for each that the source lacks. The caller
+ * owns their buffers, which they may share with each other (docs/internals/content.md#who-owns-a-blocks-bytes).
+ */
 export type BlockRun = readonly (Uint8Array | undefined)[]
 
 export interface PullRequest {

@@ -4,8 +4,9 @@ export const withMethods = <T extends object>(object: T, own: Partial<T>): T =>
     get: (target, name) => {
       const replaced: unknown = Reflect.get(own, name)
       if (replaced !== undefined) return replaced
-      // Bind methods to the original object, since private fields are not accessible through a proxy.
+      // Bind methods to the original object, since private fields are not accessible through a proxy. They keep
+      // their properties, such as `keepsNoBytes`.
       const value: unknown = Reflect.get(target, name, target)
-      return typeof value === 'function' ? value.bind(target) : value
+      return typeof value === 'function' ? Object.assign(value.bind(target), value) : value
     },
   })

@@ -10,6 +10,7 @@ import {
   type IpfsConnector,
   pinOf,
 } from '@cluster/interface'
+import { borrowBuffers } from '@cluster/runtime/buffers'
 import type { CID } from 'multiformats/cid'
 import { storedBlock } from './lookups.ts'
 import type { ConnectorPort } from './port.ts'
@@ -53,7 +54,12 @@ export const completeConnector = (
   indexVersion: async (options) => ipfs.indexVersion?.(options),
   resolveName: (path, options) => ipfs.resolveName?.(path, options) ?? refuse('follow', path, 'resolveName'),
   provide: (cid, options) => ipfs.provide?.(cid, options) ?? refuse('announce', cid, 'provide'),
-  blockGetRun: (cids, options) => ipfs.blockGetRun?.(cids, options) ?? runByReading(ipfs, clock, cids, options),
+  async blockGetRun(cids, options) {
+    const run = await (ipfs.blockGetRun?.(cids, options) ?? runByReading(ipfs, clock, cids, options))
+    // A user's method may wrap one of ours and keep its blocks. A loan that never ends leaves them to V8.
+    if (!(ipfs.blockGetRun && 'keepsNoBytes' in ipfs.blockGetRun)) borrowBuffers(run.filter((data) => !!data))
+    return run
+  },
   blockSizes: (cids, options) => ipfs.blockSizes?.(cids, options) ?? sizesByReading(ipfs, cids, options),
   freeBytes: async (options) => ipfs.freeBytes?.(options),
   readBack: (pin, options) => ipfs.readBack?.(pin, options) ?? readBack(diskOf(ipfs, clock), pin, options ?? {}),

@@ -61,8 +61,8 @@ export class BlockCache {
 
   #put(cid: CidText, data: Uint8Array): Uint8Array {
     if (data.length > SMALL_BYTES_MAX) return data
-    // A small block is often a view of a much larger network buffer, which it would keep in memory.
-    this.#blocks.set(cid, data.buffer.byteLength > data.length + ENTRY_BYTES ? new Uint8Array(data) : data)
+    // A copy, which keeps no larger buffer in memory, and which the owner of a run cannot free.
+    this.#blocks.set(cid, new Uint8Array(data))
     return data
   }
 }

@@ -3,6 +3,7 @@ import { type FileHandle, open, readdir, rename, rm, stat } from 'node:fs/promis
 import { join } from 'node:path'
 import { ClusterError, type Logger } from '@cluster/interface'
 import { Semaphore } from '@cluster/runtime'
+import { allocateBuffer } from '@cluster/runtime/buffers'
 import { makeFolder, syncPath } from '@cluster/runtime/files'
 import { lru } from '@cluster/runtime/lru'
 import {
@@ -211,12 +212,12 @@ export class Packs {
     )
   }
 
-  /** Returns fewer bytes than asked for if the file is too short, missing or unreadable. */
+  /** Returns fewer bytes than asked for if the file is too short, missing or unreadable. The caller owns them. */
   readonly read = async ({ pack, offset, length }: Extent): Promise<Buffer> => {
     if (!this.#reads.tryAcquire()) await this.#reads.acquire()
     try {
       if (this.#isClosed) throw new ClusterError('STOPPED', {})
-      const buffer = Buffer.allocUnsafeSlow(length)
+      const buffer = allocateBuffer(length)
       const read = (file: FileHandle) => file.read(buffer, 0, length, offset)
       const reopen = () => this.#closeReader(pack).then(() => this.#readerOf(pack).then(read))
       const { bytesRead } = await this.#readerOf(pack).then((file) =>
