@@ -83,6 +83,8 @@ const REQUESTING = [
   /^packages\/dashboard\/src\/page\/|^packages\/rest-api\/src\/client\/fetch-transport\.ts$/,
   // Speaks HTTP over a libp2p stream.
   /^packages\/rest-api\/src\/client\/libp2p-request\.ts$/,
+  // Connects two peers over TLS, and speaks no HTTP.
+  /^packages\/host\/src\/carrier\/tls\.ts$/,
 ]
 
 /** Returns the workspace packages that each package may import, parsed from the table in docs/internals/architecture.md. */

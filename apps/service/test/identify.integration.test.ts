@@ -100,6 +100,7 @@ it("a peer's identify response matches Go's, except as listed in docs/reference/
   expect(missing).toEqual(['/libp2p/autonat/1.0.0', '/meshsub/1.3.0'])
   expect(more.toSorted()).toEqual([
     '/ipfs-cluster-typescript/twin/1.0.0',
+    '/ipfscluster/1.0/rpc/bulk',
     '/ipfscluster/1.0/rpc/kept',
     '/ipfscluster/1.0/rpc/kept-streaming',
     '/libp2p/circuit/relay/0.2.0/hop',

@@ -5,6 +5,7 @@ const PEER = '(/(p2p|ipfs)/[^/]+)?'
 const TCP = new RegExp(`${SOCKET}${PEER}$`)
 const WEB_SOCKET = new RegExp(`${SOCKET}/(ws|wss|tls(/sni/[^/]+)?/ws)(/http-path/[^/]+)?${PEER}$`)
 
+export const isTcp = (address: MultiaddrText): boolean => TCP.test(address)
 export const isWebSocket = (address: MultiaddrText): boolean => WEB_SOCKET.test(address)
 
 /** Whether a host has a transport for the address, or for its relay. A `/dnsaddr` name may resolve to anything. */
@@ -14,7 +15,6 @@ export function isDialable(address: MultiaddrText): boolean {
 }
 
 const portOf = (address: MultiaddrText): string | undefined => /\/tcp\/(\d+)/.exec(address)?.[1]
-const isTcpListener = (address: MultiaddrText): boolean => TCP.test(address)
 
 function sharesSocket(one: MultiaddrText, other: MultiaddrText): boolean {
   const [[, family, ip], [, otherFamily, otherIp]] = [one.split('/'), other.split('/')]
@@ -26,10 +26,10 @@ export type ListenObstacle = 'transport' | 'certificate' | 'port'
 
 /** Why a host that is configured with `all` cannot listen on one of them, or undefined if it can. */
 export function listenObstacle(address: MultiaddrText, all: readonly MultiaddrText[]): ListenObstacle | undefined {
-  if (isTcpListener(address)) return undefined
+  if (isTcp(address)) return undefined
   if (!isWebSocket(address)) return 'transport'
   if (!/\/tcp\/\d+\/ws$/.test(address)) return 'certificate'
-  return all.some((other) => isTcpListener(other) && sharesSocket(address, other)) ? 'port' : undefined
+  return all.some((other) => isTcp(other) && sharesSocket(address, other)) ? 'port' : undefined
 }
 
 /**
@@ -41,6 +41,6 @@ export function listenersAmong(all: readonly MultiaddrText[]): {
   optional: MultiaddrText[]
 } {
   const usable = all.filter((address) => listenObstacle(address, all) === undefined)
-  const [tcp, webSockets] = [usable.filter(isTcpListener), usable.filter(isWebSocket)]
+  const [tcp, webSockets] = [usable.filter(isTcp), usable.filter(isWebSocket)]
   return tcp.length > 0 ? { required: tcp, optional: webSockets } : { required: webSockets, optional: [] }
 }

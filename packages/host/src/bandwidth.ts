@@ -21,6 +21,11 @@ function count(counter: Counter, bytes: number, now: number): void {
 
 const decayed = ({ rate, at }: Counter, now: number): number => rate * Math.exp((at - now) / 1000 / RATE_SECONDS)
 
+export interface ByteCounter {
+  received(bytes: number): void
+  sent(bytes: number): void
+}
+
 /**
  * Counts the bytes received and sent per libp2p protocol. The constructor takes `monotonic`, a clock function that
  * returns milliseconds.
@@ -68,21 +73,28 @@ export class BandwidthCounter {
     }
   }
 
-  #track(stream: Stream): void {
-    const { protocol } = stream
+  counterOf(protocol: string): ByteCounter {
     const counters = this.#protocols.get(protocol) ?? { in: newCounter(0), out: newCounter(0) }
     this.#protocols.set(protocol, counters)
+    return {
+      received: (bytes) => count(counters.in, bytes, this.#monotonic()),
+      sent: (bytes) => count(counters.out, bytes, this.#monotonic()),
+    }
+  }
+
+  #track(stream: Stream): void {
+    const { received, sent } = this.counterOf(stream.protocol)
     // Count incoming bytes by wrapping `dispatchEvent` rather than by adding a listener. libp2p starts reading a stream
     // when its first listener is added, so the protocol handler would miss the bytes that arrive before it adds its own
     // listener.
     const dispatch = stream.dispatchEvent.bind(stream)
     stream.dispatchEvent = (event) => {
-      if (event instanceof StreamMessageEvent) count(counters.in, event.data.byteLength, this.#monotonic())
+      if (event instanceof StreamMessageEvent) received(event.data.byteLength)
       return dispatch(event)
     }
     const send = stream.send.bind(stream)
     stream.send = (data) => {
-      count(counters.out, data.byteLength, this.#monotonic())
+      sent(data.byteLength)
       return send(data)
     }
   }

@@ -21,6 +21,7 @@ import { listenersAmong } from './addresses.ts'
 import { announceFilter } from './announced.ts'
 import type { BandwidthCounter } from './bandwidth.ts'
 import { buildLibp2p } from './build-libp2p.ts'
+import { Carrier } from './carrier/index.ts'
 import { defaultHostConfig, type HostConfig } from './config.ts'
 import { lanAddresses, publicAddresses } from './dht-addresses.ts'
 import { gossipOptions } from './gossip.ts'
@@ -32,7 +33,7 @@ import type { Relays } from './relay/relays.ts'
 import { renewGossip } from './renew-gossip.ts'
 import { secretMismatchReporter } from './secret-mismatch.ts'
 import type { Host } from './services.ts'
-import { pacedYamux } from './yamux/index.ts'
+import { Paces, pacedYamux } from './yamux/index.ts'
 import { KeepAlive } from './yamux/keep-alive.ts'
 
 export interface HostDeps {
@@ -69,6 +70,15 @@ export async function createHost(deps: HostDeps, settings: Partial<HostConfig> =
   const { privateKey, logger = silentLogger, agentVersion = 'ipfs-cluster-typescript' } = deps
   const book = deps.book ?? new AddressBook({ self: peerIdFromPrivateKey(privateKey).toString(), logger })
   const transports = { listen: config.listen, relays: deps.relays, logger: logger.child('cluster') }
+  const { secret } = config
+  const paces = new Paces()
+  const carrier = new Carrier({
+    connections: () => host.getConnections(),
+    paces,
+    bandwidth: deps.bandwidth,
+    clock: systemClock,
+    logger: logger.child('cluster'),
+  })
   const host: Host = await buildLibp2p(transports, {
     privateKey,
     nodeInfo: { userAgent: agentVersion },
@@ -77,8 +87,9 @@ export async function createHost(deps: HostDeps, settings: Partial<HostConfig> =
       announceFilter: announceFilter(config.noAnnounce),
     },
     ...withMetrics(deps.bandwidth),
-    ...(config.secret ? { connectionProtector: protectorOf(config.secret, logger, deps.joins) } : {}),
-    streamMuxers: [pacedYamux({ maxEarlyStreams: EARLY_STREAMS_MAX }, new KeepAlive(systemClock))],
+    connectionProtector: (components) =>
+      carrier.protector(secret && protectorOf(secret, logger, deps.joins)(components)),
+    streamMuxers: [pacedYamux({ maxEarlyStreams: EARLY_STREAMS_MAX }, new KeepAlive(systemClock), paces)],
     connectionMonitor: { enabled: false },
     ...(deps.dns ? { dns: deps.dns } : {}),
     connectionManager: {
@@ -90,6 +101,7 @@ export async function createHost(deps: HostDeps, settings: Partial<HostConfig> =
     },
     logger: libp2pLogger(logger.child('libp2p')),
     services: {
+      carrier: () => carrier,
       identify: identify({ maxInboundStreams: 8, maxOutboundStreams: 8 }),
       identifyPush: identifyPush({ maxInboundStreams: 8, maxOutboundStreams: 8 }),
       ping: ping({ maxInboundStreams: 8, maxOutboundStreams: 8 }),

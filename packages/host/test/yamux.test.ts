@@ -68,7 +68,7 @@ describe('frames queued on a full link', () => {
     })
     const widen = (bytes: number) => {
       room += bytes
-      scheduler.resume()
+      while (scheduler.sendQueued());
     }
     return { scheduler, sent, writers, widen }
   }

@@ -244,8 +244,9 @@ export class FrameWriter {
     const frame = writtenParts(fill)
     if (frame instanceof Uint8Array) return this.sendBytes(frame)
     this.flush()
-    // libp2p does not tell when the bytes have left its queues, so it gets a copy.
-    this.#stream.send(new Uint8ArrayList(Buffer.concat(frame)))
+    // A libp2p stream does not tell when the bytes have left its queues, so it gets a copy.
+    const borrows = 'borrowsBuffers' in this.#stream
+    this.#stream.send(borrows ? Uint8ArrayList.fromUint8Arrays(frame) : new Uint8ArrayList(Buffer.concat(frame)))
     return ++this.#burst < BURST && !this.#stream.writableNeedsDrain
   }
 

@@ -1,9 +1,10 @@
 import type { Clock, PeerId } from '@cluster/interface'
 import type { OpenStream } from '@cluster/msgpack/stream'
 import { systemClock } from '@cluster/runtime'
+import { BATCH_MARK } from './batch.ts'
 import { BatchSender } from './batch-sender.ts'
 import { CallLimiter, GO_CONCURRENCY } from './call-limiter.ts'
-import { keptProtocol, keptStreamingProtocol } from './header.ts'
+import { bulkProtocol, type Carrier, keptProtocol, keptStreamingProtocol } from './header.ts'
 import type { ArgOf, Methods, ReplyOf, StreamingMethod, StreamingName, UnaryMethod, UnaryName } from './methods.ts'
 import { type CallDeps, type CallOptions, OutgoingCall } from './outgoing-call.ts'
 import { StreamPool } from './stream-pool.ts'
@@ -19,6 +20,7 @@ export interface RpcClientDeps<M extends Methods> {
    * default, means that the peer is not identified.
    */
   readonly speaks?: (peer: PeerId, protocol: string) => boolean | undefined
+  readonly carrier?: Carrier | undefined
   readonly clock?: Clock
 }
 
@@ -52,6 +54,7 @@ export class RpcClient<M extends Methods> {
   }
   readonly #unary: CallDeps
   readonly #streamingPool: StreamPool
+  readonly #bulkPool: StreamPool
   readonly #batches: BatchSender
 
   constructor(deps: RpcClientDeps<M>, timeouts: Partial<StreamTimeouts> = {}) {
@@ -60,6 +63,7 @@ export class RpcClient<M extends Methods> {
     const { protocol, clock } = this.#deps
     this.#unary = this.#callDeps(this.#limiters.unary, new StreamPool(keptProtocol(protocol), clock))
     this.#streamingPool = new StreamPool(keptStreamingProtocol(protocol), clock)
+    this.#bulkPool = new StreamPool(bulkProtocol(protocol), clock)
     this.#batches = new BatchSender(this.#openUnary)
   }
 
@@ -87,12 +91,22 @@ export class RpcClient<M extends Methods> {
     // A call whose arguments are an async iterable counts against the upload concurrency limit. Other streaming calls
     // count against the list limit.
     const limiter = Symbol.asyncIterator in args ? this.#limiters.upload : this.#limiters.list
-    const open = () => OutgoingCall.open(this.#callDeps(limiter, this.#streamingPool), peer, name, options)
+    const open = () => this.#open(this.#callDeps(limiter, this.#streamingPool), peer, name, options)
     return OutgoingCall.streaming(open, method, args)
   }
 
   readonly #openUnary = (peer: PeerId, name: string, options: CallOptions): Promise<OutgoingCall> =>
-    OutgoingCall.open(this.#unary, peer, name, options)
+    this.#open(this.#unary, peer, name, options)
+
+  #open(deps: CallDeps, peer: PeerId, name: string, options: CallOptions): Promise<OutgoingCall> {
+    const { methods, carrier, speaks, openStream } = this.#deps
+    const method = methods[name.replace(BATCH_MARK, '')]
+    const pool = this.#bulkPool
+    if (carrier === undefined || method?.kind === 'closed' || !method?.isBulk || !speaks?.(peer, pool.protocol))
+      return OutgoingCall.open(deps, peer, name, options)
+    const openCarried: OpenStream = async (...args) => carrier.carry(await openStream(...args), true)
+    return OutgoingCall.open({ ...deps, pool, canReuse: () => true, openStream: openCarried }, peer, name, options)
+  }
 
   #callDeps(limiter: CallLimiter, pool: StreamPool): CallDeps {
     const { protocol, openStream, clock } = this.#deps

@@ -1,4 +1,5 @@
 import { type Codec, field, int, optional, struct, text } from '@cluster/msgpack'
+import type { Stream } from '@libp2p/interface'
 
 /** The request header (docs/internals/go/rpc.md#headers). */
 export const serviceIdCodec = struct('ugorji', { service: field('Name', text()), method: field('Method', text()) })
@@ -14,6 +15,18 @@ export const keptProtocol = (protocol: string): string => `${protocol}/kept`
  * end, `true` precedes each argument, `false` follows the last one, and `END_OF_REPLIES` follows the last reply.
  */
 export const keptStreamingProtocol = (protocol: string): string => `${protocol}/kept-streaming`
+
+/**
+ * Like `keptStreamingProtocol`, for the calls of bulk methods, unary ones too. Both ends pass each stream through a
+ * `Carrier`.
+ */
+export const bulkProtocol = (protocol: string): string => `${protocol}/bulk`
+
+/** Gives streams a faster way for their bytes than their libp2p connection. */
+export interface Carrier {
+  /** Returns the stream to use in place of a new one. Unless `isAllowed`, the bytes stay on the libp2p connection. */
+  carry(stream: Stream, isAllowed: boolean): Stream
+}
 
 /** Maximum combined length of the service and method names, as in Go. */
 export const SERVICE_ID_BYTES_MAX = 256

@@ -40,6 +40,7 @@ export {
 } from './cluster-types.ts'
 export { type Answer, callAll, type FanOutOptions, streamAll } from './fan-out.ts'
 export { type Answers, answers, type CallerOptions, type Callers, callers } from './functions.ts'
+export type { Carrier } from './header.ts'
 export {
   type Access,
   type ArgOf,

@@ -19,6 +19,8 @@ export interface UnaryMethod<A, R> {
   readonly isBatched?: boolean
   /** A call with a larger argument is sent alone. Default 8 KiB, and at most 512 KiB. */
   readonly batchedBytesMax?: number
+  /** Set for a method that moves much data. Its calls take the `Carrier`, if both peers have one. */
+  readonly isBulk?: boolean
   readonly access: Access
   readonly arg: Codec<A>
   readonly reply: Codec<R>
@@ -30,6 +32,7 @@ export interface UnaryMethod<A, R> {
 /** A bidirectional streaming method, with any number of arguments and replies. */
 export interface StreamingMethod<A, R> {
   readonly kind: 'streaming'
+  readonly isBulk?: boolean
   readonly access: Access
   readonly arg: Codec<A>
   readonly reply: Codec<R>
@@ -54,6 +57,7 @@ export interface MethodOptions<A, R> {
   access: Access
   arg: Codec<A>
   reply: Codec<R>
+  isBulk?: boolean
   argBytesMax?: number
   replyBytesMax?: number
 }

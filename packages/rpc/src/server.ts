@@ -6,6 +6,8 @@ import type { Connection, Libp2p, Stream } from '@libp2p/interface'
 import { Arguments } from './arguments.ts'
 import { BATCH_MARK, batchMethod, outcomesOf } from './batch.ts'
 import {
+  bulkProtocol,
+  type Carrier,
   END_OF_REPLIES,
   keptProtocol,
   keptStreamingProtocol,
@@ -38,10 +40,14 @@ export interface RpcServerDeps<M extends Methods> {
   readonly isTrusted?: (peer: PeerId) => boolean | Promise<boolean>
   /** Runs before each authorized call. A returned promise delays the call, and its error is sent to the caller. */
   readonly beforeCall?: (call: IncomingCall) => Promise<void> | undefined
+  /** Lets trusted peers call bulk methods over this carrier. */
+  readonly carrier?: Carrier | undefined
   readonly clock?: Clock
   /** Default: nothing is logged. */
   readonly logger?: Logger
 }
+
+const TRUST_CHECK_MS = 1_000
 
 type UnaryHandler = (arg: unknown, context: CallContext) => Promise<unknown>
 type StreamingHandler = (args: AsyncIterable<unknown>, context: CallContext) => AsyncIterable<unknown>
@@ -61,6 +67,7 @@ export class RpcServer<M extends Methods> {
     this.#deps = {
       isTrusted: () => false,
       beforeCall: () => undefined,
+      carrier: undefined,
       clock: systemClock,
       logger: silentLogger,
       ...deps,
@@ -86,8 +93,9 @@ export class RpcServer<M extends Methods> {
   }
 
   get #protocols(): string[] {
-    const { protocol } = this.#deps
-    return [protocol, keptProtocol(protocol), keptStreamingProtocol(protocol)]
+    const { protocol, carrier } = this.#deps
+    const bulk = carrier === undefined ? [] : [bulkProtocol(protocol)]
+    return [protocol, keptProtocol(protocol), keptStreamingProtocol(protocol), ...bulk]
   }
 
   readonly #serve = (stream: Stream, connection: Connection): void => {
@@ -100,11 +108,30 @@ export class RpcServer<M extends Methods> {
     void calls.finally(() => this.#streams.delete(stream))
   }
 
-  async #serveStream(stream: Stream, from: PeerId, connection: Connection): Promise<void> {
-    const { clock, protocol } = this.#deps
+  /** A peer keeps the carrier only while it is trusted. Without it, its calls are still answered, or refused. */
+  async #carried(stream: Stream, from: PeerId, carrier: Carrier): Promise<Stream> {
+    const { clock, isTrusted } = this.#deps
+    // If the check throws, each call reports that.
+    const isAllowed = () =>
+      Promise.resolve(from)
+        .then(isTrusted)
+        .catch(() => false)
+    if (!(await isAllowed())) return carrier.carry(stream, false)
+    const check = async () => {
+      if (!(await isAllowed())) stream.abort(new Error(`${from} is no longer trusted`))
+      else if (stream.status === 'open') clock.schedule(TRUST_CHECK_MS, () => void check())
+    }
+    clock.schedule(TRUST_CHECK_MS, () => void check())
+    return carrier.carry(stream, true)
+  }
+
+  async #serveStream(opened: Stream, from: PeerId, connection: Connection): Promise<void> {
+    const { clock, protocol, carrier } = this.#deps
+    const isBulk = carrier !== undefined && opened.protocol === bulkProtocol(protocol)
+    const stream = isBulk ? await this.#carried(opened, from, carrier) : opened
     const reader = new StreamReader(stream, { maxValueBytes: SERVICE_ID_BYTES_MAX * 2 })
     const writer = new FrameWriter(stream)
-    const isDelimited = stream.protocol === keptStreamingProtocol(protocol)
+    const isDelimited = isBulk || stream.protocol === keptStreamingProtocol(protocol)
     const isKept = isDelimited || stream.protocol === keptProtocol(protocol)
     let canReuse: boolean
     do {

@@ -120,6 +120,7 @@ export async function createNetwork(options: NetworkOptions): Promise<Network> {
   const network: ClusterNetwork = await libp2pNetwork({
     ...options,
     libp2p: host,
+    carrier: host.services.carrier,
     relays: withNamedRelays(relays, named, () => network),
     managed: {
       book,

@@ -20,7 +20,7 @@ import {
   withPeerId,
 } from '@cluster/peerstore'
 import { Libp2pTransport } from '@cluster/raft'
-import { CLUSTER_RPC_PROTOCOL, RpcClient, RpcServer, streamOpener } from '@cluster/rpc'
+import { type Carrier, CLUSTER_RPC_PROTOCOL, RpcClient, RpcServer, streamOpener } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
 import type { Libp2p } from '@libp2p/interface'
 import type { ClusterNetwork } from './network.ts'
@@ -40,6 +40,8 @@ export interface Libp2pNetworkOptions {
   readonly managed?: Startable & { readonly book: AddressBook; readonly dialTimeoutMs: number }
   /** Reaches members that cannot be dialed. */
   readonly relays?: ConnectionsDeps['relays']
+  /** Carries blocks beside the libp2p connections, as `services.carrier` of a host from `@cluster/host` does. */
+  readonly carrier?: Carrier
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -65,7 +67,7 @@ export async function libp2pNetwork(options: Libp2pNetworkOptions): Promise<Clus
     ? connections.openStream.bind(connections)
     : streamOpener({ libp2p, addressesOf: (peer) => book.addressesOf(peer) })
   const stopping = new AbortController()
-  const rpc = { methods: peerMethods, protocol: CLUSTER_RPC_PROTOCOL, clock }
+  const rpc = { methods: peerMethods, protocol: CLUSTER_RPC_PROTOCOL, carrier: options.carrier, clock }
   const client = new RpcClient({ ...rpc, openStream, speaks: protocolsOf(libp2p, stopping.signal) })
   const idOf = (peer: PeerId) =>
     within(clock, ID_TIMEOUT_MS, { signal: stopping.signal }, (call) => createRemotePeers(client).id(peer, call))

@@ -45,15 +45,16 @@ export class FrameScheduler {
     this.#waiting.delete(stream)
   }
 
-  /** Sends queued frames for as long as `Pace` allows more bytes in flight. */
-  resume(): void {
-    // A stream that has sent a frame moves to the end of the map, so this loop reaches it again.
+  /** Sends a queued frame of the stream whose turn it is. Returns false if `Pace` has room for none. */
+  sendQueued(): boolean {
     for (const [stream, frames] of this.#waiting) {
       if (!this.#sendNext(frames)) continue
       this.#waiting.delete(stream)
       if (frames.length > 0) this.#waiting.set(stream, frames)
       else this.#deps.onSent(stream)
+      return true
     }
+    return false
   }
 
   #sendOrQueue(frame: Frame): void {

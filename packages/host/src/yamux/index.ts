@@ -2,6 +2,7 @@ import { yamux } from '@chainsafe/libp2p-yamux'
 import {
   type AbortOptions,
   type MessageStream,
+  type Stream,
   StreamMessageEvent,
   type StreamMuxerFactory,
   type StreamMuxerOptions,
@@ -27,6 +28,29 @@ interface YamuxInit
 
 const LARGEST_WINDOW = 16 * 2 ** 20
 
+/** The `Pace` of a connection, for the bytes of one of its streams that take another socket over the same link. */
+export interface SharedPace {
+  /** Returns how many of `size` bytes may be sent now. */
+  roomFor(size: number): number
+  sent(bytes: number): void
+  received(bytes: number): void
+  /** Calls `send`, in turn with other senders, whenever there may be room, until it returns false. Returns what ends that. */
+  takeTurns(send: () => boolean): () => void
+}
+
+/** The open connections of one host. */
+export class Paces {
+  readonly connections = new Set<{ paceOf(stream: Stream): SharedPace | undefined }>()
+
+  /** Undefined if the stream has closed. */
+  of(stream: Stream): SharedPace | undefined {
+    return this.connections
+      .values()
+      .map((connection) => connection.paceOf(stream))
+      .find((pace) => pace !== undefined)
+  }
+}
+
 /**
  * yamux for connections that carry both bulk transfers and raft heartbeats. Followers that miss heartbeats for too long
  * elect a new leader, so heartbeats must not suffer head-of-line blocking.
@@ -37,14 +61,19 @@ const LARGEST_WINDOW = 16 * 2 ** 20
  * - With `keepAlive`, a connection whose remote end has gone is closed.
  */
 export const pacedYamux =
-  (init: YamuxInit = {}, keepAlive?: KeepAlive): (() => StreamMuxerFactory) =>
+  (init: YamuxInit = {}, keepAlive?: KeepAlive, paces?: Paces): (() => StreamMuxerFactory) =>
   () => {
     const streamOptions = { initialStreamWindowSize: FIRST_WINDOW, maxStreamWindowSize: LARGEST_WINDOW }
     const factory = yamux({ ...init, streamOptions })()
     const starts = new Starts()
     return {
       protocol: factory.protocol,
-      createStreamMuxer: (connection) => new ShapedConnection(connection, factory, starts, keepAlive).muxer,
+      createStreamMuxer(connection) {
+        const shaped = new ShapedConnection(connection, factory, starts, keepAlive)
+        paces?.connections.add(shaped)
+        connection.addEventListener('close', () => paces?.connections.delete(shaped))
+        return shaped.muxer
+      },
       [Symbol.toStringTag]: '@cluster/host/yamux',
       [serviceCapabilities]: ['@libp2p/stream-multiplexing'],
     }
@@ -56,6 +85,8 @@ class ShapedConnection extends AbstractMessageStream {
   readonly #inner: MessageStream
   readonly #windows: Windows
   readonly #scheduler: FrameScheduler
+  readonly #pace: Pace
+  readonly #senders = new Set([() => this.#scheduler.sendQueued()])
 
   constructor(inner: MessageStream, factory: YamuxFactory, starts: Starts, keepAlive: KeepAlive | undefined) {
     super({ log: inner.log, direction: inner.direction })
@@ -64,9 +95,13 @@ class ShapedConnection extends AbstractMessageStream {
       starts,
       ping: () => this.muxer.ping(),
       latestRoundTrip: () => this.muxer.getRTT(),
-      onRoom: () => this.#scheduler.resume(),
+      onRoom: () => {
+        // One that has sent moves to the end of the set, so this loop reaches it again.
+        for (const send of this.#senders) if (send() && this.#senders.delete(send)) this.#senders.add(send)
+      },
       log: inner.log,
     })
+    this.#pace = pace
     const streamOf = (id: number) => this.muxer.streams.find(({ streamId }) => streamId === id)
     this.#windows = new Windows(pace)
     this.#scheduler = new FrameScheduler({
@@ -78,6 +113,20 @@ class ShapedConnection extends AbstractMessageStream {
     this.muxer = factory.createStreamMuxer(this)
     this.#listen(pace)
     if (keepAlive !== undefined) this.#watch(keepAlive)
+  }
+
+  paceOf(stream: Stream): SharedPace | undefined {
+    const id = this.muxer.streams.find((each) => each === stream)?.streamId
+    if (id === undefined) return undefined
+    return {
+      roomFor: (size) => this.#pace.roomFor(id, size),
+      sent: (bytes) => this.#pace.sent(id, bytes),
+      received: (bytes) => this.#pace.received(bytes),
+      takeTurns: (send) => {
+        this.#senders.add(send)
+        return () => void this.#senders.delete(send)
+      },
+    }
   }
 
   #watch(keepAlive: KeepAlive): void {

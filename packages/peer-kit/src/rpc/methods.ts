@@ -160,6 +160,7 @@ export const peerMethods = defineMethods({
   /** Returns the first few of the blocks, with nil for each of which the peer has no intact copy. */
   'IPFSConnector.PullBlocks': unary({
     as: 'pullBlocks',
+    isBulk: true,
     isBatched: true,
     arg: wantedRun,
     reply: blockRun,
@@ -170,6 +171,7 @@ export const peerMethods = defineMethods({
   'IPFSConnector.BlockGet': unary({
     ...small,
     as: 'blockGet',
+    isBulk: true,
     isBatched: true,
     arg: requiredCid(),
     reply: bytesView({ isImmutable: true }),
@@ -195,6 +197,7 @@ export const peerMethods = defineMethods({
   /** Gives a small upload a lease of a minute, and stores all its blocks. */
   'Upload.StoreAll': unary({
     as: 'storeAll',
+    isBulk: true,
     isBatched: true,
     batchedBytesMax: 2 * SHARED_BYTES,
     arg: smallUpload,
@@ -206,6 +209,7 @@ export const peerMethods = defineMethods({
   'Upload.Begin': unary({ ...small, as: 'beginUpload', arg: beginUpload, reply: batchSupport, access: 'trusted' }),
   /** Stores a batch of blocks under the lease of an upload. The stream has no replies: its end is the answer. */
   'Upload.StoreBatch': streaming({
+    isBulk: true,
     arg: batchMessage,
     reply: empty(),
     access: 'trusted',
