@@ -4,7 +4,7 @@ import { decode } from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
 import { hasherOfCode } from './hashers.ts'
-import type { PutBlock } from './nodes.ts'
+import type { Allocate, PutBlock } from './nodes.ts'
 
 const DAG_PB = 0x70
 const RAW = 0x55
@@ -19,19 +19,25 @@ type Reader = ReturnType<typeof asyncIterableReader>
 type Decoder = ReturnType<typeof createDecoder>
 type Imported = Omit<AddedOutput, 'allocations'> & { cid: CidText }
 
+interface CarOptions {
+  /** Passes the root block last. */
+  readonly isRootLast: boolean
+  /** As in `ImportSink`. */
+  readonly allocate?: Allocate | undefined
+}
+
 const refuse = (why: string, cause?: unknown): never => {
   throw new ClusterError('BAD_REQUEST', { why }, { cause })
 }
 
 /**
  * Verifies each block of a CAR file against its CID, and passes the block to `put`. The file need not contain its root
- * block. With `isRootLast`, the root block is passed last. Returns the add's result for the client, in which the caller
- * must fill in the name of the upload.
+ * block. Returns the add's result for the client, in which the caller must fill in the name of the upload.
  */
 export async function importCar(
   upload: AsyncIterable<Uint8Array>,
   put: PutBlock,
-  options: { readonly isRootLast: boolean },
+  options: CarOptions,
 ): Promise<Imported> {
   const source = upload[Symbol.asyncIterator]()
   try {
@@ -44,7 +50,7 @@ export async function importCar(
 async function importBlocks(
   car: AsyncIterable<Uint8Array>,
   put: PutBlock,
-  { isRootLast }: { readonly isRootLast: boolean },
+  { isRootLast, allocate = (size) => new Uint8Array(size) }: CarOptions,
 ): Promise<Imported> {
   const reader = bounded(asyncIterableReader(car))
   const decoder = createDecoder(reader)
@@ -52,15 +58,16 @@ async function importBlocks(
   const [root] = roots
   if (root === undefined || roots.length > 1) return refuse('only CAR files with a single root are supported')
   let bytes = 0n
+  let size: bigint | undefined
   let rootBlock: Uint8Array | undefined
-  for await (const { cid, bytes: block } of checked(decoder, reader)) {
+  for await (const { cid, bytes: block } of checked(decoder, reader, allocate)) {
     bytes += BigInt(block.length)
     const isRoot = cid.equals(root)
-    if (isRoot) rootBlock = block
-    if (!isRoot || !isRootLast) await put(cid, block)
+    if (isRoot) size = fileSizeOf(root, block)
+    if (isRoot && isRootLast) rootBlock = block
+    else await put(cid, block)
   }
-  if (rootBlock !== undefined && isRootLast) await put(root, rootBlock)
-  const size = rootBlock && fileSizeOf(root, rootBlock)
+  if (rootBlock !== undefined) await put(root, rootBlock)
   return { name: '', cid: root.toString(), bytes, size }
 }
 
@@ -88,7 +95,11 @@ async function rootsOf(decoder: Decoder): Promise<readonly CID[]> {
   }
 }
 
-async function* checked(decoder: Decoder, reader: Reader): AsyncIterable<{ cid: CID; bytes: Uint8Array }> {
+async function* checked(
+  decoder: Decoder,
+  reader: Reader,
+  allocate: Allocate,
+): AsyncIterable<{ cid: CID; bytes: Uint8Array }> {
   const header = await decoder.header()
   const end = header.version === 2 ? header.dataOffset + header.dataSize : Number.POSITIVE_INFINITY
   const iterator = decoder.blocks()[Symbol.asyncIterator]()
@@ -104,7 +115,8 @@ async function* checked(decoder: Decoder, reader: Reader): AsyncIterable<{ cid: 
     if (next.done) break
     const { cid } = next.value
     // The block is verified only here, so it must not change if the source reuses its buffer.
-    const bytes = new Uint8Array(next.value.bytes)
+    const bytes = allocate(next.value.bytes.length)
+    bytes.set(next.value.bytes)
     verifyBlock(cid, bytes)
     yield { cid, bytes }
   }

@@ -13,6 +13,7 @@ const SHA2_256 = 0x12
 /** Yield to the event loop after encoding this many links, which takes 4 ms. A directory can have 7,000 links. */
 const LINKS_PER_YIELD = 1_000
 
+/** The block belongs to the callee. The importer never touches it again, not even for its length. */
 export type PutBlock = (cid: CID, block: Uint8Array) => Promise<void>
 export type Allocate = (size: number) => Uint8Array
 
@@ -49,16 +50,16 @@ export class NodeMaker {
   async raw(chunk: Uint8Array): Promise<Node> {
     const data = this.#copy(chunk)
     const cid = CID.createV1(raw.code, this.#hasher.digest(data))
-    await this.#put(cid, data)
     const size = BigInt(data.length)
+    await this.#put(cid, data)
     return { cid: cid.bytes, size, fileSize: size }
   }
 
   /** Builds a UnixFS node from one chunk: either a single-block file, or a leaf of a larger file. */
   async leaf(type: 'raw' | 'file', chunk: Uint8Array): Promise<Node> {
     const block = leafBlock(TYPES[type], chunk, this.#allocate)
-    const cid = await this.#putDagPb(block)
-    return { cid, size: BigInt(block.length), fileSize: BigInt(chunk.length) }
+    const size = BigInt(block.length)
+    return { cid: await this.#putDagPb(block), size, fileSize: BigInt(chunk.length) }
   }
 
   /** Builds a DAG-PB node with UnixFS `data` and the result of `metadataOf`. The `links` are encoded in the given order. */
@@ -71,9 +72,8 @@ export class NodeMaker {
     }
     const message = metadata ? Buffer.concat([encodeUnixFs(data), metadata]) : encodeUnixFs(data)
     const block = this.#copy(Buffer.concat([...parts, encode({ Data: message, Links: [] })]))
-    const cid = await this.#putDagPb(block)
     const size = links.reduce((sum, { node }) => sum + node.size, BigInt(block.length))
-    return { cid, size, fileSize: fileSizeOf(data) }
+    return { cid: await this.#putDagPb(block), size, fileSize: fileSizeOf(data) }
   }
 
   #copy(bytes: Uint8Array): Uint8Array {

@@ -620,7 +620,8 @@ export type UploadPart =
    * `sample` names some of the first blocks, sent or not. The peers that have them are preferred for the upload.
    */
   | { readonly type: 'start'; readonly key: string; readonly sample?: readonly BlockRef[] }
-  | ({ readonly type: 'block' } & Block)
+  /** The reader of the parts may call `release` when it is done with the data, which frees the memory. */
+  | ({ readonly type: 'block'; readonly release?: () => void } & Block)
   /** Blocks of this total size were left out. */
   | { readonly type: 'skipped'; readonly bytes: number }
   /** An item for the response, which the peer completes with the allocations. */

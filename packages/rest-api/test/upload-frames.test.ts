@@ -45,7 +45,7 @@ test.each(['no', 'no:1', 'bafkqaaa:-1', 'bafkqaaa:1,'])('refuses the sample %s',
 })
 
 const comparable = (parts: readonly UploadPart[]) =>
-  parts.map((part) => (part.type === 'block' ? { ...part, data: hash('sha1', part.data) } : part))
+  parts.map((part) => (part.type === 'block' ? { ...part, data: hash('sha1', part.data), release: undefined } : part))
 
 test('parts survive encoding, however the body is split', async () => {
   const sizes = fc.array(fc.constantFrom(0, 1, 3, 100, 200_000)).map((some) => [...some, 500])

@@ -12,6 +12,7 @@ import {
 import { isIdentity } from '@cluster/interface/forms'
 import { sizeFromRoot } from '@cluster/peer-kit'
 import { Deadline, unlessAborted } from '@cluster/runtime'
+import { Loans } from '@cluster/runtime/buffers'
 import type { CID } from 'multiformats/cid'
 import { checkedPin, recordOfPin, withoutPeers } from '../plan.ts'
 import type { AdminUpload, UploadOwner } from '../upload-owner.ts'
@@ -91,6 +92,7 @@ export async function* upload(
   let own = 0
   /** The latest block, which is the root once the upload is complete. */
   let last: Uint8Array = new Uint8Array()
+  using loan = new Loans()
   const count = (bytes: number): void => {
     const total = (running.get(name) ?? 0) + bytes
     own += bytes
@@ -106,6 +108,8 @@ export async function* upload(
     name,
     preferred: version?.preferred,
     onBlock(block) {
+      loan[Symbol.dispose]()
+      loan.add(block)
       last = block
       count(block.length)
       limit.assertFits(own)

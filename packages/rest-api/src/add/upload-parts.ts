@@ -1,6 +1,7 @@
 import { type BlockRef, type CidText, ClusterError, errorText, type UploadPart } from '@cluster/interface'
 import { addedOutput, parseJson } from '@cluster/interface/api'
 import { canonicalCid, cidFromBytes } from '@cluster/interface/forms'
+import { allocateBuffer, releaseBuffer } from '@cluster/runtime/buffers'
 import { CID } from 'multiformats/cid'
 import { UPLOAD_SAMPLE } from '../contract/content-types.ts'
 import { FRAMES, HEADER_BYTES } from '../contract/upload-frames.ts'
@@ -42,7 +43,7 @@ class FrameReader {
   }
 
   async #gather(length: number): Promise<Buffer> {
-    const all = Buffer.allocUnsafe(length)
+    const all = allocateBuffer(length)
     let filled = this.#rest.copy(all)
     while (filled < length) {
       const { done, value } = await this.#chunks.next()
@@ -59,7 +60,9 @@ class FrameReader {
 const DECODERS = {
   block(payload: Buffer): UploadPart {
     const { size } = CID.inspectBytes(payload)
-    return { type: 'block', cid: cidFromBytes(payload.subarray(0, size)), data: payload.subarray(size) }
+    const cid = cidFromBytes(payload.subarray(0, size))
+    // This leaves a view of the body's chunk alone.
+    return { type: 'block', cid, data: payload.subarray(size), release: () => releaseBuffer(payload) }
   },
   skipped(payload: Buffer): UploadPart {
     const bytes = Number(payload.readBigUInt64BE())

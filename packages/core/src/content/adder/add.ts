@@ -1,8 +1,8 @@
 import type { UploadOptions } from '@cluster/account-service'
-import { createImporter, importCar } from '@cluster/importer'
+import { createImporter, importCar, type PutBlock } from '@cluster/importer'
 import type { AddedOutput, AddOptions, AddSource } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
-import type { CID } from 'multiformats/cid'
+import { allocateBuffer, releaseBuffer } from '@cluster/runtime/buffers'
 import { DagCheck } from './dag-check.ts'
 import type { AddDeps } from './deps.ts'
 import { type Job, type Root, refuse, type Sink } from './job.ts'
@@ -20,9 +20,19 @@ export async function* add(
   refuseUnsupported(addOptions)
   const importFiles = createImporter(addOptions)
   yield* run({ deps, options, addOptions }, openSink, (sink, { outputs }) =>
-    importFiles(announced(sources, outputs), { put: sink.put.bind(sink), emit: sink.emit.bind(sink) }),
+    importFiles(announced(sources, outputs), {
+      allocate: allocateBuffer,
+      put: releasing(sink.put.bind(sink)),
+      emit: sink.emit.bind(sink),
+    }),
   )
 }
+
+/** For the blocks that an importer has built in this add's own buffers. */
+const releasing =
+  (put: PutBlock): PutBlock =>
+  (cid, data) =>
+    put(cid, data).then(() => releaseBuffer(data))
 
 /** A client may wait for one file's result before it finishes the next, so that result must not wait for the commit. */
 async function* announced(sources: AsyncIterable<AddSource>, outputs: Outputs): AsyncIterable<AddSource> {
@@ -46,12 +56,12 @@ export async function* addCar(
   if (addOptions.wrap) refuse('cannot wrap a CAR file upload')
   yield* run({ deps, options, addOptions }, openSink, async (sink, job) => {
     using dag = addOptions.noPin ? undefined : new DagCheck()
-    const put = async (cid: CID, data: Uint8Array) => {
+    const put = releasing(async (cid, data) => {
       await dag?.add(cid, data)
       await sink.put(cid, data)
-    }
+    })
     // A peer takes the last block of a stream for its root. The stream of a shard ends with the shard's root anyway.
-    const output = await importCar(car, put, { isRootLast: !addOptions.shard })
+    const output = await importCar(car, put, { isRootLast: !addOptions.shard, allocate: allocateBuffer })
     const root = parseCid(output.cid)
     if (dag?.isSelfContained(root) === false) {
       await job.owner?.assertMayLeaveOut?.(output.cid)

@@ -42,7 +42,8 @@ export async function* addBlocks(
 async function replay(parts: AsyncIterable<UploadPart>, upload: Upload, job: Job): Promise<readonly Root[]> {
   const { owner } = job
   using dag = new DagCheck()
-  let last: { cid: CidText; data: Uint8Array } | undefined
+  /** Probably the root, so it is released only once another block follows. */
+  let last: Extract<UploadPart, { type: 'block' }> | undefined
   let roots: readonly CidText[] | undefined
   let bytes = 0
   for await (const part of parts) {
@@ -54,6 +55,7 @@ async function replay(parts: AsyncIterable<UploadPart>, upload: Upload, job: Job
       owner?.assertFits(bytes)
       upload.skip()
     } else {
+      last?.release?.()
       const cid = parseCid(part.cid)
       verifyBlock(cid, part.data)
       await dag.add(cid, part.data)

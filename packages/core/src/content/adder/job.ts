@@ -21,6 +21,7 @@ export interface Job {
 
 /** What an importer writes to: an `Upload`, or a `Sharder`, which has one for each shard. */
 export interface Sink {
+  /** The caller may release `data` once this has resolved. */
   put(cid: CID, data: Uint8Array): Promise<void>
   emit(output: Imported): Promise<void>
   /** Stores the blocks so far, of DAGs that may lack others. */

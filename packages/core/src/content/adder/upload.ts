@@ -3,6 +3,7 @@ import { cidFromBytes } from '@cluster/interface/forms'
 import { BATCH_BLOCKS, BATCH_BYTES, SMALL_BYTES } from '@cluster/peer-kit/rpc'
 import type { Receipt, Transfer, Vacancies } from '@cluster/replica'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { Loans } from '@cluster/runtime/buffers'
 import type { CID } from 'multiformats/cid'
 import { commitRoot } from './commit.ts'
 import { awaitCopies } from './copies.ts'
@@ -29,7 +30,7 @@ export class Upload implements Sink {
   /** Provisional until the transfer has started. */
   #placement: Destinations
   readonly #allocations = Promise.withResolvers<readonly PeerId[]>()
-  readonly #head = { blocks: [] as Block[], bytes: 0, outputs: 0 }
+  readonly #head = { blocks: [] as Block[], loans: new Loans(), bytes: 0, outputs: 0 }
   #timer: Timer | undefined
   #fallback: Destinations | undefined
   /** The preferred peers that were full at the allocation. */
@@ -69,6 +70,7 @@ export class Upload implements Sink {
     const block = { cid: cidFromBytes(cid.bytes), data }
     if (this.#started !== undefined) return (await this.#started).put(block)
     this.#head.blocks.push(block)
+    this.#head.loans.add(data)
     this.#head.bytes += data.length
     await this.#startWhenDue()
   }
@@ -200,6 +202,7 @@ export class Upload implements Sink {
     }
     const transfer = deps.sender.open(destinations, terms, signal)
     this.#transfer = transfer
+    using _ = this.#head.loans
     for (const block of this.#head.blocks.splice(0)) await transfer.put(block)
     return transfer
   }

@@ -7,6 +7,7 @@ import {
   callWhileResponsive,
 } from '@cluster/peer-kit/rpc'
 import { Channel, PEER_TIMEOUT_MS, unlessAborted, within } from '@cluster/runtime'
+import { borrowBuffers } from '@cluster/runtime/buffers'
 import { refsOf } from '../store/stored-copies.ts'
 import { type SendDeps, type Store, storeOn } from './deps.ts'
 
@@ -30,7 +31,12 @@ export interface Batch {
   readonly areMissing: boolean
 }
 
-/** One peer's part in an upload. Only `missingOf` rejects: the first error drops the destination, and is its `failure`. */
+type Borrowed = { readonly blocks: readonly Block[]; readonly loan: Disposable }
+
+/**
+ * One peer's part in an upload. Only `missingOf` rejects: the first error drops the destination, and is its `failure`.
+ * Blocks may be released once the method that got them has resolved: each call borrows them, also beyond a drop.
+ */
 export class Destination {
   readonly peer: PeerId
   failure: unknown
@@ -48,7 +54,7 @@ export class Destination {
   #source: Destination | undefined
   /** Whether the peer has stored a batch under its lease. */
   readonly #stored = new WeakMap<Batch, Promise<boolean>>()
-  #stream: Channel<readonly Block[]> | undefined
+  #stream: Channel<Borrowed> | undefined
   #certainUntil = Number.NEGATIVE_INFINITY
   #renewedAt = Number.NEGATIVE_INFINITY
   /** Set by `complete`, for which the peer may use an earlier pin instead of the lease. */
@@ -68,8 +74,13 @@ export class Destination {
     const { self, remote, groups, clock } = this.#deps
     if (this.peer !== self && remote.isGo(this.peer)) this.#route = 'stream'
     this.#certainUntil = clock.monotonic() + CERTAIN_MS
-    const store = async () =>
-      this.#store.storeAll({ upload: this.#terms.upload, blocks }, { ...this.#call, isHashed: this.peer === self })
+    const store = async () => {
+      using _ = borrowBlocks(blocks)
+      return await this.#store.storeAll(
+        { upload: this.#terms.upload, blocks },
+        { ...this.#call, isHashed: this.peer === self },
+      )
+    }
     await this.#open(() => groups.send(this.peer, bytesOf(blocks), store, this.#call))
     if (this.#route === 'stream') await this.#sendToStream(blocks)
   }
@@ -188,6 +199,7 @@ export class Destination {
   /** Sends as few blocks as it can: none if the peer can fetch them, or else those that it lacks, or else all. */
   async #deliver(batch: Batch): Promise<void> {
     const { blocks, areMissing } = batch
+    using _ = borrowBlocks(blocks)
     const fetches = await this.#canFetch(batch)
     if (fetches && (await isFound(this.#storeBatch({ ...batch, fetches }, [], this.#call)))) return
     const missing = areMissing && !fetches ? blocks : await this.missingOf(blocks, this.#call)
@@ -228,21 +240,23 @@ export class Destination {
   async #sendToStream(blocks: readonly Block[]): Promise<void> {
     if (this.failure !== undefined) return
     if (this.#stream === undefined) {
-      const stream = new Channel<readonly Block[]>(WINDOW - 1)
+      const stream = new Channel<Borrowed>(WINDOW - 1)
       this.#stream = stream
       void this.#run(() => this.#deps.remote.blockStream(this.peer, this.#blocksOf(stream), this.#call)).then(() =>
         stream.close(),
       )
     }
-    await this.#stream.push(blocks)
+    await this.#stream.push({ blocks, loan: borrowBlocks(blocks) })
   }
 
-  async *#blocksOf(batches: AsyncIterable<readonly Block[]>): AsyncGenerator<Block> {
-    for await (const blocks of batches)
+  async *#blocksOf(batches: AsyncIterable<Borrowed>): AsyncGenerator<Block> {
+    for await (const { blocks, loan } of batches) {
+      using _ = loan
       for (const block of blocks) {
         yield block
         this.#moved()
       }
+    }
   }
 }
 
@@ -252,5 +266,7 @@ const isFound = (storing: Promise<void>): Promise<boolean> =>
     () => true,
     (err: unknown) => (isClusterError(err, 'CONTENT_NOT_HERE') ? false : Promise.reject(err)),
   )
+
+const borrowBlocks = (blocks: readonly Block[]): Disposable => borrowBuffers(blocks.map(({ data }) => data))
 
 const bytesOf = (blocks: readonly Block[]): number => blocks.reduce((sum, { data }) => sum + data.length, 0)

@@ -10,6 +10,7 @@ import {
 } from '@cluster/interface'
 import { BATCH_BLOCKS, BATCH_BYTES, SMALL_BYTES } from '@cluster/peer-kit/rpc'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
+import { Loans } from '@cluster/runtime/buffers'
 import { type SendDeps, storeOn, trustedPeers } from './deps.ts'
 import type { Destination } from './destination.ts'
 import { DestinationSet, type DestinationTerms, isAlive, type Receipt } from './destination-set.ts'
@@ -58,12 +59,15 @@ export class Transfer {
   readonly #begunAt: number
   /** All steps so far, for as long as repeating them gives a replacement the whole upload. */
   #steps: Step[] | undefined
+  /** The loans of the blocks that the steps have sent, for as long as they may be repeated. */
+  readonly #stepLoans: Disposable[] = []
   /** Set while only these destinations get blocks: those that could not fetch what the upload has left out. */
   #lacking: readonly Destination[] | undefined
   /** The destinations that the upload is waiting for, and since when. */
   readonly #awaited = new Map<Destination, number>()
   readonly #recent: CidText[] = []
   #batch: Block[] = []
+  readonly #batchLoans = new Loans()
   #batchBytes = 0
   #sentBytes = 0
   /** When the last batch was cut. */
@@ -95,7 +99,7 @@ export class Transfer {
     return this.#isFallbackPartial && this.destinations.hasFallenBack
   }
 
-  /** The block must match its CID, and must not be modified afterwards. */
+  /** The block must match its CID, and must not be modified afterwards. It may be released once this has resolved. */
   async put(block: Block): Promise<void> {
     if (this.destinations.areAllLost) await this.#step()
     this.#assertAlive()
@@ -103,6 +107,7 @@ export class Transfer {
     if (this.#recent.push(block.cid) > DEDUP_WINDOW) this.#recent.shift()
     this.#heard()
     this.#batch.push(block)
+    this.#batchLoans.add(block.data)
     this.#batchBytes += block.data.length
     if (this.#batchBytes >= BATCH_BYTES || this.#batch.length >= BATCH_BLOCKS) await this.#cut()
   }
@@ -118,8 +123,8 @@ export class Transfer {
     this.#assertAlive()
     this.#heardAt = undefined
     if (isWhole && this.#cutAt === undefined && this.#batchBytes <= SMALL_BYTES) {
-      const blocks = this.#takeBatch()
-      await this.#step((destination) => destination.sendAll(blocks).then(() => destination.drain()))
+      const { blocks, loans } = this.#takeBatch()
+      await this.#step((destination) => destination.sendAll(blocks).then(() => destination.drain()), loans)
     } else {
       await this.#cut({ isLast: true })
       await this.#step((destination) => destination.drain())
@@ -214,6 +219,8 @@ export class Transfer {
   #stop(): void {
     this.#hasEnded = true
     this.#timer.cancel()
+    this.#steps = undefined
+    void this.#step(undefined, this.#takeBatch().loans)
     this.#signal.removeEventListener('abort', this.#onAbort)
   }
 
@@ -229,22 +236,22 @@ export class Transfer {
       within(deps.clock, PEER_TIMEOUT_MS, {}, (to) => storeOn(deps, peer).endUpload(request, to)).catch(() => false)
   }
 
-  #takeBatch(): readonly Block[] {
-    const blocks = this.#batch
+  #takeBatch(): { readonly blocks: readonly Block[]; readonly loans: Disposable } {
+    const taken = { blocks: this.#batch, loans: this.#batchLoans.move() }
     this.#sentBytes += this.#batchBytes
     this.#batch = []
     this.#batchBytes = 0
     this.#cutAt = this.#deps.clock.monotonic()
-    return blocks
+    return taken
   }
 
   #cut({ isLast = false } = {}): Promise<unknown> {
-    const blocks = this.#takeBatch()
+    const { blocks, loans } = this.#takeBatch()
     const isCopy = this.#lacking !== undefined
     const areMissing = this.#terms.incremental !== undefined && !isCopy
     const restBytes = Math.floor(Math.min(this.#terms.distinctSize || 0, Number.MAX_SAFE_INTEGER)) - this.#sentBytes
     const batch = { blocks, areMissing, restBytes: isLast || isCopy ? 0 : Math.max(restBytes, 0) }
-    if (!this.#terms.sparesFallback || isCopy) return this.#step((destination) => destination.send(batch))
+    if (!this.#terms.sparesFallback || isCopy) return this.#step((destination) => destination.send(batch), loans)
     // Every destination waits for the answer, which would change once the batch is stored.
     const asking = this.#changesAmong(blocks)
     return this.#step(async (destination) => {
@@ -252,7 +259,7 @@ export class Transfer {
       return destination.send(
         this.destinations.chosen.includes(destination.peer) ? batch : { ...batch, blocks: changes },
       )
-    })
+    }, loans)
   }
 
   /** Returns the blocks that are new to a peer which the fallback would replace. Never rejects. */
@@ -265,9 +272,13 @@ export class Transfer {
     return changes
   }
 
-  /** Runs a step on all destinations at once, and then all steps so far on the replacements of any that have failed. Never rejects. */
-  #step(step?: Step): Promise<unknown> {
+  /**
+   * Runs a step on all destinations at once, and then all steps so far on the replacements of any that have failed. It
+   * ends the `loans` of its blocks when it cannot be repeated any more. Never rejects.
+   */
+  #step(step?: Step, loans?: Disposable): Promise<unknown> {
     this.#turn = this.#turn.then(async () => {
+      if (loans !== undefined) this.#stepLoans.push(loans)
       const steps = this.#steps
       if (step !== undefined) {
         steps?.push(step)
@@ -276,6 +287,7 @@ export class Transfer {
       while (steps !== undefined && this.destinations.hasNewFailure)
         await this.#runOn(await this.destinations.replace(), steps)
       if (this.#sentBytes > REPLAY_BYTES) this.#steps = undefined
+      if (this.#steps === undefined) for (const ended of this.#stepLoans.splice(0)) ended[Symbol.dispose]()
     })
     return this.#turn
   }

@@ -1,0 +1,100 @@
+import type { Block, PeerId } from '@cluster/interface'
+import { BATCH_BYTES, type BatchMessage, type SmallUpload } from '@cluster/peer-kit/rpc'
+import { allocateBuffer, releaseBuffer } from '@cluster/runtime/buffers'
+import { settle, VirtualClock } from '@cluster/testkit'
+import { expect, test } from 'vitest'
+import type { SendDeps } from '../../src/blocks/send/deps.ts'
+import { BlockSender } from '../../src/blocks/send/sender.ts'
+import type { TransferTerms } from '../../src/blocks/send/transfer.ts'
+
+const BLOCK_BYTES = 256 * 1024
+const PER_BATCH = BATCH_BYTES / BLOCK_BYTES
+const PEERS = ['a', 'b', 'c', 'go']
+
+/** A transfer of buffers that their owner releases as early as it may. Each peer reads them as late as it may. */
+function transferTo(peers: readonly PeerId[], terms: Partial<TransferTerms> = {}) {
+  const sent: Block[] = []
+  /** The numbers of the blocks that each peer has read intact. */
+  const read = new Map(PEERS.map((peer) => [peer, [] as number[]]))
+  /** The calls of a peer wait for its promise, even if they are aborted. */
+  const delays = new Map<PeerId, Promise<void>>()
+  const take = async (peer: PeerId, { cid, data }: Block) => {
+    await settle()
+    await delays.get(peer)
+    if (Buffer.alloc(BLOCK_BYTES, cid).equals(data)) read.get(peer)?.push(Number(cid))
+  }
+  const remote = {
+    isGo: (peer: PeerId) => peer === 'go',
+    beginUpload: async (peer: PeerId) => (peer === 'go' ? 'stream' : 'push'),
+    missingBlocks: async (_: PeerId, blocks: readonly unknown[]) => new Uint8Array(blocks.length).fill(1),
+    async storeAll(peer: PeerId, { blocks }: SmallUpload) {
+      for (const block of blocks) await take(peer, block)
+    },
+    async storeBatch(peer: PeerId, messages: AsyncIterable<BatchMessage>) {
+      for await (const { block } of messages) if (block !== undefined) await take(peer, block)
+    },
+    async blockStream(peer: PeerId, blocks: AsyncIterable<Block>) {
+      for await (const block of blocks) await take(peer, block)
+    },
+    endUpload: async () => true,
+  }
+  const failureLog = { failed() {}, recovered() {} }
+  const deps = { self: 'self', remote, failureLog, peerSet: { storagePeers: () => PEERS }, clock: new VirtualClock() }
+  // The cast is safe: a transfer to other peers uses nothing else.
+  const sender = new BlockSender(deps as unknown as SendDeps)
+  const transfer = sender.open(peers, { bytesMax: Infinity, ...terms }, new AbortController().signal)
+  const put = async (count: number) => {
+    for (let i = 0; i < count; i++) {
+      const cid = String(sent.length)
+      const block = { cid, data: allocateBuffer(BLOCK_BYTES).fill(cid) }
+      sent.push(block)
+      await transfer.put(block)
+      releaseBuffer(block.data)
+    }
+  }
+  const held = () => sent.filter(({ data }) => data.length > 0).length
+  const hasAll = (peer: PeerId) => new Set(read.get(peer)).size === sent.length
+  return { transfer, put, held, hasAll, delays }
+}
+
+test.each([3, 6 * PER_BATCH + 1])('each of %i blocks is freed once all destinations have read it', async (count) => {
+  const { transfer, put, held, hasAll } = transferTo(['a', 'b', 'go'])
+  await put(count)
+  expect(held()).toBeLessThanOrEqual(4 * PER_BATCH)
+  await transfer.flush({ isWhole: true })
+  expect(['a', 'b', 'go'].filter(hasAll)).toHaveLength(3)
+  expect(held()).toBe(0)
+})
+
+test('the first blocks are kept for a replacement, and freed when the upload ends', async () => {
+  const { transfer, put, held, hasAll } = transferTo(['a'], { replace: async () => ['b'] })
+  await put(2 * PER_BATCH + 1)
+  await transfer.flush()
+  transfer.destinations.drop('a', new Error('lost'))
+  await transfer.flush({ isWhole: true })
+  expect(hasAll('b')).toBe(true)
+  await transfer.confirm([])
+  await settle()
+  expect(held()).toBe(0)
+})
+
+test('no blocks are kept for a replacement once they are too many', async () => {
+  const { transfer, put, held } = transferTo(['a'], { replace: async () => ['b'] })
+  await put(4 * PER_BATCH)
+  await transfer.flush()
+  expect(held()).toBe(0)
+})
+
+test.each([3, PER_BATCH])('a call that outlasts its upload can still read its %i blocks', async (count) => {
+  const { transfer, put, held, hasAll, delays } = transferTo(['a'])
+  const delay = Promise.withResolvers<void>()
+  delays.set('a', delay.promise)
+  await put(count)
+  const flushing = transfer.flush({ isWhole: true }).catch(() => undefined)
+  await settle()
+  transfer.abandon(new Error('aborted'))
+  await flushing
+  delay.resolve()
+  while (held() > 0) await settle()
+  expect(hasAll('a')).toBe(true)
+})
