@@ -1,6 +1,7 @@
 import { linksOf, walkInOrder } from '@cluster/connector-kit'
 import type { CarOptions } from '@cluster/interface'
-import { blockLength, createWriter, headerLength } from '@ipld/car/buffer-writer'
+import { createWriter, headerLength } from '@ipld/car/buffer-writer'
+import { varint } from 'multiformats'
 import type { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import type { DagBlock, GetBlock } from './blocks.ts'
@@ -24,9 +25,9 @@ export async function* carOf(
       if (!options.hasDuplicates) sent.add(keyOf(block.cid))
       // The specification leaves out identity blocks, whose data is in their CID.
       if (block.cid.multihash.code === identity.code) continue
-      const section = new ArrayBuffer(blockLength(block))
-      createWriter(section, { headerSize: 0 }).write(block)
-      yield new Uint8Array(section)
+      const length = block.cid.bytes.length + block.bytes.length
+      yield Buffer.concat([varint.encodeTo(length, new Uint8Array(varint.encodingLength(length))), block.cid.bytes])
+      if (block.bytes.length > 0) yield block.bytes
     }
   }
 }

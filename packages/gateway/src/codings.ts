@@ -1,8 +1,9 @@
 // Files that a site stores compressed, and declares with `Content-Encoding`.
 import { isUtf8 } from 'node:buffer'
-import { pipeline, Readable, type Transform } from 'node:stream'
+import { pipeline, type Transform } from 'node:stream'
 import * as zlib from 'node:zlib'
 import { ClusterError } from '@cluster/interface'
+import { streamOf } from '@cluster/rest-api/serving'
 import { isBinary } from './media-type.ts'
 
 /** How much of a file `isEncoded` needs. */
@@ -55,9 +56,8 @@ export class Decompressor {
     this.#running++
     try {
       let size = 0
-      const source = Readable.from(chunks, { objectMode: false })
       // An error also destroys the decoder, whose iterator then throws it.
-      for await (const chunk of pipeline(source, CODINGS[coding].decoder(), () => {})) {
+      for await (const chunk of pipeline(streamOf(chunks), CODINGS[coding].decoder(), () => {})) {
         size += chunk.length
         if (size > DECODED_BYTES_MAX)
           throw new ClusterError('BAD_REQUEST', {

@@ -1,6 +1,7 @@
-import { pipeline, Readable } from 'node:stream'
+import { pipeline } from 'node:stream'
 import { constants, createGzip } from 'node:zlib'
 import { ClusterError } from '@cluster/interface'
+import { streamOf } from '../rest/chunk-stream.ts'
 import type { Exchange } from './exchange.ts'
 import type { ImportSettingsDeps } from './import-settings.ts'
 import type { Parameters } from './parameters.ts'
@@ -19,7 +20,7 @@ function compressionLevel(parameters: Parameters): number | undefined {
 
 /** The reader of the last stream gets the error of either, so the callback has nothing to do. */
 const gzipped = (chunks: AsyncIterable<Uint8Array>, level: number): AsyncIterable<Uint8Array> =>
-  pipeline(Readable.from(chunks, { objectMode: false }), createGzip({ level }), () => {})
+  pipeline(streamOf(chunks), createGzip({ level }), () => {})
 
 /** Handles `get`. The output is a tar archive, except for `compress` without `archive`, which takes one file. */
 export async function get(exchange: Exchange, deps: ImportSettingsDeps): Promise<void> {

@@ -1,6 +1,7 @@
 // What the commands that read content share. They read through the caller's view, wherever the blocks are held.
 import type { Clock } from '@cluster/interface'
-import { DOWNLOAD_HEADERS, sendBody } from '../rest/download.ts'
+import { DOWNLOAD_HEADERS } from '../rest/download.ts'
+import { sendBody } from '../rest/send-body.ts'
 import type { Exchange } from './exchange.ts'
 import type { ImportSettingsDeps } from './import-settings.ts'
 import { pipedArguments } from './piped-arguments.ts'

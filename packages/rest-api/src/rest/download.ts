@@ -1,12 +1,9 @@
-import { addAbortListener } from 'node:events'
-import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
-import type { ByteRange, Clock, Logger } from '@cluster/interface'
+import type { IncomingHttpHeaders } from 'node:http'
+import type { ByteRange } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
 import { parse as parseRange } from 'range-parser'
-import { resetConnection } from '../http/list-format.ts'
 import { hijackReply } from '../http/raw-response.ts'
-import { yieldFairly } from '../http/request-scheduler.ts'
-import { writable } from '../http/stream.ts'
+import { type DownloadDeps, sendBody } from './send-body.ts'
 
 /** One representation of the content at a path. */
 export interface Download {
@@ -17,6 +14,7 @@ export interface Download {
   readonly size?: number
   /** Approximates the length of an archive. */
   readonly dagSize?: bigint | undefined
+  /** A chunk may be freed once the next is asked for. */
   read(range?: ByteRange): AsyncIterable<Uint8Array>
 }
 
@@ -71,90 +69,6 @@ export function selectRange(
     'Content-Length': String(range.end - range.start),
   }
   return { status: 206, headers, range }
-}
-
-/**
- * Delays the last byte of each chunk, so that an archive that is cut short does not end between two blocks. A CAR has no
- * end marker: it would be valid for a reader that cannot see the broken connection, such as the next command in a pipe.
- */
-async function* withoutBoundaries(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-  let held: Uint8Array = new Uint8Array()
-  for await (const chunk of chunks) {
-    if (chunk.length === 0) continue
-    yield Buffer.concat([held, chunk.subarray(0, -1)])
-    held = chunk.subarray(-1)
-  }
-  yield held
-}
-
-interface DownloadDeps {
-  readonly clock: Clock
-  readonly logger: Logger
-  /** Aborts on shutdown. */
-  readonly ended: AbortSignal
-}
-
-interface Body {
-  /** For the log. */
-  readonly name: string
-  /** Undefined for a response without a body. */
-  readonly chunks: AsyncIterable<Uint8Array> | undefined
-  readonly hasLength: boolean
-  /** The response starts once a chunk, and at least this much, has been read. Default: 0. */
-  readonly bufferBytes?: number
-  readonly onWrite?: (bytes: number) => void
-}
-
-/** Bounds the buffer of a body that consists of tiny chunks. */
-const BUFFERED_CHUNKS_MAX = 256
-
-/** Reads the first chunks of a body. */
-async function readStart(chunks: AsyncIterator<Uint8Array> | undefined, bufferBytes: number) {
-  const buffered: Uint8Array[] = []
-  for (let bytes = 0; buffered.length === 0 || (bytes < bufferBytes && buffered.length < BUFFERED_CHUNKS_MAX); ) {
-    const next = await chunks?.next()
-    if (next === undefined || next.done) return { buffered, isWhole: true }
-    buffered.push(next.value)
-    bytes += next.value.length
-  }
-  return { buffered, isWhole: false }
-}
-
-/**
- * Streams a body with backpressure. `start` writes the headers. A failure before that is thrown, to become a normal error
- * response. A later one is logged and breaks the connection, so that the client cannot mistake a part for the whole.
- * `isWhole` tells `start` that the body has ended within the buffer.
- */
-export async function sendBody(
-  deps: DownloadDeps,
-  body: Body,
-  start: (isWhole: boolean) => ServerResponse,
-): Promise<void> {
-  const { clock, logger, ended } = deps
-  const { name, hasLength, bufferBytes = 0, onWrite } = body
-  const chunks = (body.chunks && !hasLength ? withoutBoundaries(body.chunks) : body.chunks)?.[Symbol.asyncIterator]()
-  const { buffered, isWhole } = await readStart(chunks, bufferBytes)
-  const nextChunk = async (): Promise<Uint8Array | undefined> => buffered.shift() ?? (await chunks?.next())?.value
-  const res = start(isWhole)
-  // In HTTP/1.0, which nginx uses by default, a normal close marks the end of a complete archive. A reset does not.
-  const endsWithClose = !hasLength && !res.chunkedEncoding
-  const cutShort = () => (endsWithClose ? resetConnection(res) : res.destroy())
-  // A server that stops closes its remaining connections normally, so reset this one first.
-  using _ = endsWithClose ? addAbortListener(ended, cutShort) : undefined
-  try {
-    for (let chunk = await nextChunk(); chunk !== undefined && !res.destroyed; chunk = await nextChunk()) {
-      onWrite?.(chunk.length)
-      if (!res.write(chunk)) await writable(res, clock, cutShort)
-      if (buffered.length === 0) await yieldFairly()
-    }
-    res.end()
-  } catch (err) {
-    // A client that disconnects cancels the read, which is not a failure.
-    if (!res.destroyed) logger.warn('a download failed after it had started', { name, err })
-    cutShort()
-  } finally {
-    await chunks?.return?.()
-  }
 }
 
 export function sendDownload(reply: FastifyReply, deps: DownloadDeps, download: Download): Promise<void> {
