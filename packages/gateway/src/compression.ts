@@ -1,5 +1,6 @@
 import { promisify } from 'node:util'
 import { constants, crc32, deflateRaw, deflateRawSync, gzip, gzipSync, type ZlibOptions } from 'node:zlib'
+import { borrowBuffers } from '@cluster/runtime/buffers'
 import { lru } from '@cluster/runtime/lru'
 import { bytesOf, type Content } from './answer.ts'
 
@@ -45,7 +46,9 @@ function createQueue(compress: typeof gzip, compressSync: typeof gzipSync, optio
     if (known !== undefined) return known
     // Level 0 only frames the bytes, so an overload costs bandwidth, and neither memory nor time.
     if (waiting.size >= WAITING_MAX) return compressSync(bytes, { ...options, level: 0 })
+    const loan = borrowBuffers([bytes])
     const job = last.then(async () => {
+      using _ = loan
       // A copy, because zlib returns a slice of a larger buffer.
       const result = new Uint8Array(await compressAsync(bytes, options))
       results.set(key, result)

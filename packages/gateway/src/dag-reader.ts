@@ -54,6 +54,7 @@ interface Reading {
   /** For a source that has no budget of its own. */
   readonly budget: ReadBudget
   readonly budgetBytes: number
+  readonly releasesRuns: boolean | undefined
 }
 
 interface ReadOptions {
@@ -67,6 +68,7 @@ export class DagReader {
   readonly #denylist: Denylist
   readonly #cache: DagCache
   readonly #signal: AbortSignal
+  readonly #releasesRuns: boolean | undefined
   #read: BlockReader | undefined
   #reads = 0
   /** Opens another version of the site. */
@@ -80,6 +82,7 @@ export class DagReader {
     this.#target = target
     this.#denylist = denylist
     this.#cache = reading.cache
+    this.#releasesRuns = reading.releasesRuns
     this.#signal = options.signal
     this.version = (root) => DagReader.open(reading, { ...target, root: parseCid(root) }, options)
   }
@@ -87,6 +90,11 @@ export class DagReader {
   /** Reads the blocks that will be sent. */
   get get(): GetBlock {
     return this.#getter((cid) => this.#refuse(() => [...this.#sentPaths(), `/ipfs/${cid}`]))
+  }
+
+  /** Like `get`, for a body. Each of its chunks may be freed once the next is asked for. */
+  get getForBody(): GetBlock {
+    return Object.assign(this.get, { releasesRuns: this.#releasesRuns })
   }
 
   /** Throws CONTENT_BLOCKED, and the errors of the source. */
@@ -156,14 +164,15 @@ export class DagReader {
     return undefined
   }
 
-  /** Returns the getter for an archive of everything below an entity. Throws CONTENT_BLOCKED if any of that is blocked. */
+  /** Like `getForBody`, for an archive of everything below an entity. Throws CONTENT_BLOCKED if any of that is blocked. */
   getterBelow(entity: Entity): GetBlock {
     this.#refuse(() => this.#pathsOf(entity.names, entity), 'blocksBelow')
     const { check } = this.get
-    return this.#getter((cid) => {
+    const get = this.#getter((cid) => {
       this.#refuse(() => [`/ipfs/${cid}`], 'blocksBelow')
       check?.(cid)
     })
+    return Object.assign(get, { releasesRuns: this.#releasesRuns })
   }
 
   /** A walk checks each block when its turn comes, so a takedown also stops the blocks that were read ahead. */

@@ -32,6 +32,8 @@ export interface ResponseRecord {
 export interface GatewayDeps<S extends Source = GatewaySource> {
   /** Needs `get` or `open`, and uses `open` if it has both. Sites and the denylist are optional. */
   readonly source: S
+  /** Frees the blocks from the source's `readAhead` once they are sent. Set it only for a peer's own `gatewaySource`. */
+  readonly releasesRuns?: boolean
   /** Default: nothing is logged. */
   readonly logger?: Logger
   readonly clock?: Clock
@@ -63,10 +65,10 @@ function dropStalled(wroteAt: ReadonlyMap<ServerResponse, number>, now: number):
 }
 
 function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
-  const { source, clock, logger, onResponse } = deps
+  const { source, clock, logger, onResponse, releasesRuns } = deps
   const route = createRouter(source, config)
   const budgetBytes = config.max_concurrent_requests * REQUEST_BYTES
-  const reading = { source, cache: new DagCache(), budget: new ReadBudget(clock), budgetBytes }
+  const reading = { source, cache: new DagCache(), budget: new ReadBudget(clock), budgetBytes, releasesRuns }
   const redirects = createRedirectsCache()
   const delivery = new SiteDelivery()
   const wroteAt = new Map<ServerResponse, number>()

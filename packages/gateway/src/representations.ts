@@ -73,7 +73,7 @@ export async function fileAnswer(
     cid: entity.cid,
     size: file.size,
     bytes: file.links.length === 0 && file.data.length === file.size ? file.data : undefined,
-    read: (range) => fileContent(context.dag.get, file, range),
+    read: (range) => fileContent(context.dag.getForBody, file, range),
   })
 }
 
@@ -95,7 +95,7 @@ export function codecAnswer({ request, target }: Context, entity: Entity): Answe
 
 async function carContent({ request, target, dag }: Context, entity: Entity): Promise<Content> {
   const options = carOptionsOf(request.query, request.carParameters)
-  const get = options.scope === 'all' ? dag.getterBelow(entity) : dag.get
+  const get = options.scope === 'all' ? dag.getterBelow(entity) : dag.getForBody
   const path: DagBlock[] = []
   for (const cid of entity.trail) path.push({ cid, bytes: await dag.get(cid) })
   const car = carDownload({ cid: entity.cid.toString(), car: () => carOf(get, entity, path, options) }, options)

@@ -35,7 +35,7 @@ export async function startGateway(
   const logger = deps.logger.child('gateway')
   const { createGateway } = await import('@cluster/gateway')
   const service = createGateway(
-    { source: lateSource(api), clock, logger, tracing, onResponse: metrics?.followGateway() },
+    { source: lateSource(api), releasesRuns: true, clock, logger, tracing, onResponse: metrics?.followGateway() },
     config,
     { folder: configFolder, section: 'api.gateway' },
   )

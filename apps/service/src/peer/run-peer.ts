@@ -162,6 +162,7 @@ async function startDaemonPeer(
     host: { ...hostInfoOf(options, network, apis), invitations: inviter },
     ipfs: metrics?.count(ipfs.connector) ?? ipfs.connector,
     freeBytes: ipfs.freeBytes,
+    freesChunks: true,
     healthFacts: () => facts.health(),
     requiresCredentials: early.accounts.requiresCredentials,
     onCredentialsRequired: early.requireCredentials,

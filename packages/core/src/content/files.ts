@@ -35,6 +35,7 @@ export interface FilesDeps {
   readonly pinset: Pick<StateReader, 'get'>
   readonly ipfs: Pick<IpfsPort, 'resolve'>
   readonly clock: Clock
+  readonly freesChunks?: boolean | undefined
 }
 
 interface Source extends Pulling {
@@ -91,7 +92,7 @@ export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions
 
 /** Runs an export within the peer's budget, and cancels the blocks that it has requested ahead when it ends. */
 async function* download(
-  { reader }: FilesDeps,
+  { reader, freesChunks }: FilesDeps,
   source: Source,
   write: (get: GetBlock) => AsyncIterable<Uint8Array>,
   options: AbortOptions,
@@ -107,7 +108,7 @@ async function* download(
         cids.map(({ bytes }) => cidFromBytes(bytes)),
         request,
       )
-    yield* write(Object.assign(get, { readAhead: { ...read.readAhead, pull } }))
+    yield* write(Object.assign(get, { readAhead: { ...read.readAhead, pull }, releasesRuns: freesChunks }))
   } finally {
     control.abort()
   }

@@ -62,6 +62,11 @@ export interface PeerAdapters extends ReplicaStores, RaftAdapters {
    * without data.
    */
   hasNewData?: boolean
+  /**
+   * Lets `fileAt` and `dagAt` free each chunk of a download once the next is asked for. It is for a program whose only
+   * readers are the servers of `@cluster/rest-api`.
+   */
+  freesChunks?: boolean
   /** Whether the peer refuses anonymous requests from its start, for example after `onCredentialsRequired`. */
   requiresCredentials?: boolean
   /** Free bytes on the disk that holds the blocks, if known. `createPeer` asks the connector by default. */

@@ -50,7 +50,7 @@ export function wireContent(
       clock,
       logger,
     },
-    filesDeps: { pinset, ipfs: watchedIpfs, reader, clock },
+    filesDeps: { pinset, ipfs: watchedIpfs, reader, clock, freesChunks: inputs.ports.freesChunks },
     verifyDeps: {
       self,
       consensus,

@@ -6,7 +6,10 @@ import type { ReplicationParts } from '../replication.ts'
 import type { StorageParts } from '../storage.ts'
 
 export interface ServiceInputs {
-  readonly ports: Pick<PeerPorts, 'logger' | 'workers' | 'healthFacts' | 'blockIndexFolder' | 'pendingCollection'>
+  readonly ports: Pick<
+    PeerPorts,
+    'logger' | 'workers' | 'healthFacts' | 'blockIndexFolder' | 'pendingCollection' | 'freesChunks'
+  >
   readonly common: CommonParts
   readonly capacity: CapacityParts
   readonly membership: MembershipParts
