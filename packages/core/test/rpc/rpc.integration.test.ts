@@ -21,7 +21,7 @@ import { MemoryLogger, systemClock } from '@cluster/testkit'
 import type { Libp2p } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import {
   decodeLogStatus,
   encodeLogStatus,
@@ -599,6 +599,26 @@ describe('peer RPC', () => {
     }
     await remote.blockStream(to, blocks())
     expect(local.calls).toEqual(Array.from({ length: 20 }, (_, n) => ['block', cidOf(n), 100_000]))
+  })
+
+  test('the blocks of an upload are freed once the peer has taken them', async () => {
+    const blocks = [1, 2].map((n) => ({ cid: cidOf(n), data: new Uint8Array(600_000).fill(n) }))
+    const taken: Uint8Array[] = []
+    const take = (block: Block | undefined) => {
+      expect(block?.data.at(-1)).toBe(1 + (taken.length % 2))
+      taken.push(block?.data ?? Uint8Array.of(0))
+    }
+    using _stream = vi.spyOn(local, 'blockStream').mockImplementation(async (all) => {
+      for await (const block of all) take(block)
+    })
+    using _batch = vi.spyOn(local, 'storeBatch').mockImplementation(async (all) => {
+      for await (const { block } of all) take(block)
+    })
+    using _all = vi.spyOn(local, 'storeAll').mockImplementation(async (all) => all.blocks.forEach(take))
+    await remote.blockStream(to, ReadableStream.from(blocks))
+    await remote.storeBatch(to, ReadableStream.from(blocks.map((block) => ({ header: undefined, block }))))
+    await remote.storeAll(to, { upload: 'small', blocks })
+    expect(taken.map(({ length }) => length)).toEqual([0, 0, 0, 0, 0, 0])
   })
 
   test('the steps of a large upload arrive with every field', async () => {

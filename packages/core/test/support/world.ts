@@ -3,6 +3,7 @@ import type { AbortOptions, MultiaddrText, PeerId } from '@cluster/interface'
 import { ClusterError } from '@cluster/interface'
 import { peerFromBytes } from '@cluster/interface/forms'
 import type { PeerHealthFacts } from '@cluster/interface/health'
+import type { Codec } from '@cluster/msgpack'
 import { peerHandlers } from '@cluster/peer-kit/rpc'
 import { unlessAborted } from '@cluster/runtime'
 import { MemoryLogger, SeededRandom, settle } from '@cluster/testkit'
@@ -286,14 +287,21 @@ export class World extends MemoryConsensus {
     }
     return {
       call: async (peer, name, arg, options) =>
-        isFrozen(peer) ? hang(options) : handlerOf(peer, name)(arg, contextOf(options)),
+        isFrozen(peer) ? hang(options) : handlerOf(peer, name)(received(name, arg), contextOf(options)),
       stream: (peer, name, args, options) =>
-        isFrozen(peer) ? silence(options) : handlerOf(peer, name)(eachOf(args), contextOf(options)),
+        isFrozen(peer) ? silence(options) : handlerOf(peer, name)(eachReceived(name, args), contextOf(options)),
       isOurs: () => true,
     }
   }
 }
 
-async function* eachOf<T>(items: AsyncIterable<T> | Iterable<T>): AsyncIterable<T> {
-  yield* items
+/** The handlers of these methods release their blocks, so they get a copy, as from a socket. */
+function received(name: keyof PeerMethods, arg: unknown): unknown {
+  if (name !== 'Upload.StoreAll' && name !== 'Upload.StoreBatch' && name !== 'IPFSConnector.BlockStream') return arg
+  const codec: Codec<unknown> = peerMethods[name].arg
+  return codec.decode(codec.encode(arg))
+}
+
+async function* eachReceived(name: keyof PeerMethods, args: AsyncIterable<unknown> | Iterable<unknown>) {
+  for await (const arg of args) yield received(name, arg)
 }

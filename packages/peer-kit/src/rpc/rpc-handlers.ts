@@ -1,8 +1,10 @@
-import { ClusterError, type PeerId } from '@cluster/interface'
+import { type Block, ClusterError, type PeerId } from '@cluster/interface'
 import { answers, type Handlers } from '@cluster/rpc'
+import { releaseBuffer } from '@cluster/runtime/buffers'
 import { featureOf, type NodeKind } from './member-nodes.ts'
 import { type PeerMethods, peerMethods, UNCONDITIONAL } from './methods.ts'
 import type { LocalPeer } from './remote-peers.ts'
+import type { BatchMessage } from './uploads.ts'
 
 /** Handlers that work before the local peer exists. */
 export interface EarlyHandlers {
@@ -53,11 +55,18 @@ export function peerHandlers(local: () => LocalPeer, early: EarlyHandlers = {}):
     },
     // biome-ignore lint/correctness/useYield: a stream without replies: its end is the answer.
     'IPFSConnector.BlockStream': async function* (blocks, context) {
-      await local().blockStream(blocks, context)
+      await local().blockStream(releasing(blocks, itself), context)
     },
     // biome-ignore lint/correctness/useYield: a stream without replies: its end is the answer.
     'Upload.StoreBatch': async function* (messages, context) {
-      await local().storeBatch(messages, context)
+      await local().storeBatch(releasing(messages, blockIn), context)
+    },
+    'Upload.StoreAll': async (upload, context) => {
+      try {
+        return await noReply(local().storeAll(upload, context))
+      } finally {
+        for (const { data } of upload.blocks) releaseBuffer(data)
+      }
     },
     'Cluster.Publish': async ({ topic, data }, { from }) => void deliver?.(from, topic, data),
     'Consensus.LogPin': async (pin, context) => noReply(local().logPin(pin, context)),
@@ -96,6 +105,21 @@ const featuresOf = ({ hasNewData, node }: EarlyHandlers): string[] => [
 async function noReply(work: Promise<void>): Promise<undefined> {
   await work
   return undefined
+}
+
+const itself = (block: Block): Block => block
+const blockIn = ({ block }: BatchMessage): Block | undefined => block
+
+/** A handler owns the bytes that were decoded for it. This releases each block once the next is asked for. */
+async function* releasing<T>(args: AsyncIterable<T>, blockOf: (arg: T) => Block | undefined): AsyncIterable<T> {
+  for await (const arg of args) {
+    try {
+      yield arg
+    } finally {
+      const block = blockOf(arg)
+      if (block !== undefined) releaseBuffer(block.data)
+    }
+  }
 }
 
 async function firstOr<T>(items: AsyncIterable<T>, fallback: T): Promise<T> {
