@@ -1,4 +1,4 @@
-import type { AbortOptions } from '@cluster/interface'
+import type { AbortOptions, Clock, Timer } from '@cluster/interface'
 
 /** One call of a batch. As with a promise, only the first `resolve` or `reject` has an effect. */
 export interface BatchedCall<A, R> {
@@ -14,20 +14,31 @@ export interface BatchedCall<A, R> {
  */
 export type RunBatch<A, R> = (calls: readonly BatchedCall<A, R>[], options: { signal: AbortSignal }) => Promise<void>
 
+/** Makes calls wait for the batch that is running, so that batches grow with the load. */
+export interface OneAtATime {
+  readonly clock: Clock
+  /** The longest that a batch delays the next, since it may hang. */
+  readonly waitMs: number
+}
+
 /**
- * Groups the calls that are made in one event-loop iteration into a batch, so that they share one message. No call
- * waits for a timer or an earlier batch. A batch starts only after all of its calls have been made, so a result is
- * never older than the call that asked for it.
+ * Groups the calls that are made in one event-loop iteration into a batch, so that they share one message. By default,
+ * no call waits for an earlier batch. A batch starts only after all of its calls have been made, so a result is never
+ * older than the call that asked for it.
  */
 export class Batches<A, R> {
   readonly #max: number
   readonly #run: RunBatch<A, R>
+  readonly #oneAtATime: OneAtATime | undefined
   #queued: Call<A, R>[] = []
+  /** Set while the queued calls wait for the running ones. */
+  #wait: Timer | undefined
 
   /** `max` is the maximum batch size. */
-  constructor(max: number, run: RunBatch<A, R>) {
+  constructor(max: number, run: RunBatch<A, R>, oneAtATime?: OneAtATime) {
     this.#max = max
     this.#run = run
+    this.#oneAtATime = oneAtATime
   }
 
   /**
@@ -42,9 +53,23 @@ export class Batches<A, R> {
   }
 
   #flush(): void {
+    if (this.#wait !== undefined) return
     const calls = this.#queued.filter(({ isOpen }) => isOpen)
     this.#queued = []
+    if (calls.length > 0 && this.#oneAtATime !== undefined) this.#waitFor(calls, this.#oneAtATime)
     for (let at = 0; at < calls.length; at += this.#max) void this.#start(calls.slice(at, at + this.#max))
+  }
+
+  #waitFor(calls: readonly Call<A, R>[], { clock, waitMs }: OneAtATime): void {
+    const end = () => {
+      if (this.#wait !== wait) return
+      wait.cancel()
+      this.#wait = undefined
+      setImmediate(() => this.#flush())
+    }
+    const wait = clock.schedule(waitMs, end)
+    this.#wait = wait
+    void Promise.allSettled(calls.map(({ outcome }) => outcome.promise)).then(end)
   }
 
   async #start(calls: readonly Call<A, R>[]): Promise<void> {

@@ -1,10 +1,16 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { VirtualClock } from '../../testkit/src/index.ts'
+import type { OneAtATime } from '../src/batches.ts'
 import { type BatchedCall, Batches, yieldToEventLoop } from '../src/index.ts'
 
 /** Creates a `Batches` instance whose batches stay pending until the test settles them. */
-function manualBatches(max = 10) {
+function manualBatches(max = 10, oneAtATime?: OneAtATime) {
   const started: { calls: readonly BatchedCall<number, string>[]; signal: AbortSignal }[] = []
-  const batches = new Batches<number, string>(max, async (calls, { signal }) => void started.push({ calls, signal }))
+  const batches = new Batches<number, string>(
+    max,
+    async (calls, { signal }) => void started.push({ calls, signal }),
+    oneAtATime,
+  )
   return { batches, started, args: () => started.map(({ calls }) => calls.map(({ arg }) => arg)) }
 }
 
@@ -51,4 +57,25 @@ test('a batch continues when a caller aborts, and is cancelled once the other ca
   started[0]?.calls[1]?.resolve('done')
   expect(await staying).toBe('done')
   expect(started[0]?.signal.aborted).toBe(true)
+})
+
+test('one at a time, the calls that are made during a batch form the next, which waits only so long', async () => {
+  const clock = new VirtualClock()
+  const { batches, started, args } = manualBatches(10, { clock, waitMs: 1_000 })
+  const callInTurn = async (...numbers: number[]) => {
+    for (const n of numbers) {
+      void batches.call(n)
+      await yieldToEventLoop()
+    }
+  }
+  await callInTurn(1, 2, 3)
+  expect(args()).toEqual([[1]])
+  started[0]?.calls[0]?.resolve('done')
+  await vi.waitFor(() => expect(args()).toEqual([[1], [2, 3]]), { interval: 1 })
+  await callInTurn(4)
+  await clock.advance(999)
+  expect(started).toHaveLength(2)
+  await clock.advance(1)
+  await yieldToEventLoop()
+  expect(args()).toEqual([[1], [2, 3], [4]])
 })
