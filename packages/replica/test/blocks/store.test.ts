@@ -486,6 +486,24 @@ describe('small uploads', () => {
     expect([await peer.keeps(two), peer.ipfs.pinned.size]).toEqual([true, 1])
   })
 
+  it('share the next write if they arrive during one', async () => {
+    const [peer, written] = [new Peer(), Promise.withResolvers<void>()]
+    const { blockPut } = peer.ipfs
+    const puts = vi.spyOn(peer.ipfs, 'blockPut').mockImplementationOnce(async (...args) => {
+      await written.promise
+      await blockPut(...args)
+    })
+    const sent: Promise<void>[] = []
+    for (const block of [one, two, three]) {
+      sent.push(send(peer, block))
+      await settle()
+    }
+    written.resolve()
+    await Promise.all(sent)
+    expect(puts).toHaveBeenCalledTimes(2)
+    expect([await peer.keeps(one), await peer.keeps(two), await peer.keeps(three)]).toEqual([true, true, true])
+  })
+
   it('fail alone', async () => {
     const peer = new Peer()
     const { blockPut } = peer.ipfs
@@ -499,7 +517,7 @@ describe('small uploads', () => {
     expect(await peer.keeps(three)).toBe(true)
   })
 
-  it('do not wait for a write that hangs, and are cancelled alone', async () => {
+  it('wait only a second for a write that hangs, and are cancelled alone', async () => {
     const peer = new Peer()
     vi.spyOn(peer.ipfs, 'blockPut').mockImplementationOnce((_, options) => unlessAborted(never, options?.signal))
     const [hanging, cancelled] = [new AbortController(), new AbortController()]
@@ -510,7 +528,9 @@ describe('small uploads', () => {
       cancelled.abort()
       return pin(...args)
     })
-    expect(await statusesOf([send(peer, two, cancelled), send(peer, three)])).toEqual(['rejected', 'fulfilled'])
+    const next = statusesOf([send(peer, two, cancelled), send(peer, three)])
+    await peer.clock.advance(1_000)
+    expect(await next).toEqual(['rejected', 'fulfilled'])
     hanging.abort()
     expect([await first, await peer.keeps(three)]).toEqual([['rejected'], true])
   })

@@ -71,7 +71,7 @@ export class Destination {
 
   /** Stores a whole small upload in one round trip. */
   async sendAll(blocks: readonly Block[]): Promise<void> {
-    const { self, remote, groups, clock } = this.#deps
+    const { self, remote, clock } = this.#deps
     if (this.peer !== self && remote.isGo(this.peer)) this.#route = 'stream'
     this.#certainUntil = clock.monotonic() + CERTAIN_MS
     const store = async () => {
@@ -81,7 +81,7 @@ export class Destination {
         { ...this.#call, isHashed: this.peer === self },
       )
     }
-    await this.#open(() => groups.send(this.peer, bytesOf(blocks), store, this.#call))
+    await this.#open(store)
     if (this.#route === 'stream') await this.#sendToStream(blocks)
   }
 

@@ -52,6 +52,8 @@ import {
 const SHARED_BLOCKS = 64
 /** Maximum number of uploads in one write. */
 const SHARED_UPLOADS = 64
+/** The longest that a write of small uploads delays the next. */
+const GROUP_WAIT_MS = 1_000
 const SWEEP_INTERVAL_MS = 5_000
 /** The uploads that finish within this time share one request to the leader. */
 const CATCH_UP_PAUSE_MS = 250
@@ -90,10 +92,8 @@ export interface Collection extends Disposable {
 export class BlockStore {
   readonly #deps: BlockStoreDeps & { readonly gate: WriteGate; readonly leases: Leases; readonly copies: StoredCopies }
   readonly #nodes: LeaseNodes
-  /** The small uploads that arrive together, as their sender has grouped them. */
-  readonly #groups = new Batches<WholeBatch, void>(SHARED_UPLOADS, (calls, options) =>
-    writeGroup(this.#deps, calls, options),
-  )
+  /** The small uploads that arrive during a write share the next, and its lease node, which costs Kubo more than an upload. */
+  readonly #groups: Batches<WholeBatch, void>
   readonly #catchUps: Loop
   #recovery: Promise<void> | undefined
 
@@ -104,6 +104,10 @@ export class BlockStore {
     const leases = new Leases(deps, this.#nodes)
     deps.holds.register(leases)
     this.#deps = { ...deps, gate, leases, copies: new StoredCopies({ ...deps, gate }) }
+    this.#groups = new Batches(SHARED_UPLOADS, (calls, options) => writeGroup(this.#deps, calls, options), {
+      clock,
+      waitMs: GROUP_WAIT_MS,
+    })
     const run = async () => {
       leases.releaseExpired()
       // The leases from before this start are recovered in the background, since that reads the whole ledger.
