@@ -45,9 +45,11 @@ export interface Plan {
   readonly move: Move | undefined
   /** Set if the pin has fewer usable peers than its minimum even after the move. */
   readonly shortage: string | undefined
+  /** Whether the pin would get more peers, if a suitable one could accept it. */
+  readonly lacksTarget: boolean
 }
 
-const NOTHING: Plan = { move: undefined, shortage: undefined }
+const NOTHING: Plan = { move: undefined, shortage: undefined, lacksTarget: false }
 
 /**
  * Computes the next change to one pin's allocations, purely from the desired and the observed state
@@ -71,7 +73,8 @@ export function plan(observed: ObservedPin, desired: Desired): Plan {
   const isSettled = usable.length === max && usable.every((peer) => replicas.get(peer) === 'pinned')
   // A misplaced pin gets one peer more than its maximum. The surplus is then trimmed from the crowded domain.
   const respreads = restores && isSettled && domains.areConcentrated(usable)
-  const targets = targetsOf(observed, usable, respreads ? 1 : wantsMore ? max - usable.length : 0, desired)
+  const count = respreads ? 1 : wantsMore ? max - usable.length : 0
+  const targets = targetsOf(observed, usable, count, desired)
   const added = targets.added.filter((peer) => !respreads || improves(usable, peer))
   const staying = [...usable, ...added]
   const wanted = domains.trim(staying, max)
@@ -95,6 +98,7 @@ export function plan(observed: ObservedPin, desired: Desired): Plan {
   return {
     move: added.length + removed.length === 0 ? undefined : { observed, allocations, added, removed },
     shortage: staying.length >= min ? undefined : targets.why || `only ${staying.length} of ${min} peers can hold it`,
+    lacksTarget: added.length < count,
   }
 }
 

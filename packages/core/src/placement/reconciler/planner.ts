@@ -25,6 +25,7 @@ export class Planner {
   readonly #survey: Survey
   readonly #restores: boolean
   readonly #chosen = new Map<string, ReturnType<Desired['choose']>>()
+  #lacksTarget = false
 
   /**
    * With `evictsAll`, every unreachable or removed peer is replaced, regardless of `repin_grace_period` and
@@ -39,7 +40,7 @@ export class Planner {
 
   /**
    * A summary of the planner's inputs. Two planners with the same fingerprint produce the same plans, unless
-   * `hasRefused` is true or `awaited` is not empty.
+   * `lacksTarget` is true or `awaited` is not empty.
    */
   get fingerprint(): string {
     const { adminStates, settings } = this.#deps
@@ -55,11 +56,11 @@ export class Planner {
   }
 
   /**
-   * Whether the planner has met a pin for which no peer could accept a new replica. A peer may become available
+   * Whether the planner has met a pin for which no suitable peer could accept a new replica. One may become available
    * whenever the metrics change.
    */
-  get hasRefused(): boolean {
-    return [...this.#chosen.values()].some((chosen) => 'why' in chosen)
+  get lacksTarget(): boolean {
+    return this.#lacksTarget
   }
 
   /**
@@ -72,12 +73,14 @@ export class Planner {
 
   /** Plans cheaply, to see whether a pin needs a move. It ignores sizes and versions, so the targets are provisional. */
   draft(observed: ObservedPin): Plan {
-    return this.#plan(observed, (pin, request) => {
+    const draft = this.#plan(observed, (pin, request) => {
       const key = `${request.count} ${request.excluded.toSorted()} ${request.holders.toSorted()}`
       const chosen = this.#chosen.get(key) ?? this.#choose({})(pin, request)
       this.#chosen.set(key, chosen)
       return chosen
     })
+    this.#lacksTarget ||= draft.lacksTarget
+    return draft
   }
 
   /**
@@ -139,14 +142,14 @@ export class Planner {
       choose: (_, request) =>
         desired.choose(pin, { ...request, excluded: [...new Set([...request.excluded, ...untrusted])] }),
     })
-    const { move, shortage } = planned
+    const { move } = planned
     const dropping = move?.removed.filter(isTrustedHolder) ?? []
     if (move === undefined || dropping.length === 0) return planned
     const next = { replicas, pin: { ...pin, allocations: move.allocations } }
     if (isCovered(deps.holdings.guard.observed(next, { dropping }))) return planned
     const removed = move.removed.filter((peer) => !dropping.includes(peer))
     const rest = { ...move, removed, allocations: [...move.allocations, ...dropping] }
-    return { move: move.added.length + removed.length === 0 ? undefined : rest, shortage }
+    return { ...planned, move: move.added.length + removed.length === 0 ? undefined : rest }
   }
 
   #choose(hints: AllocationHints): Desired['choose'] {

@@ -121,7 +121,7 @@ export class Reconciler {
     using planning = new Stopwatch(clock)
     const fingerprint = `${planner.fingerprint} ${movers}`
     const moves = fingerprint === this.#settled ? [] : await this.#plan(survey, planner, movers, options)
-    this.#settled = moves.length === 0 && !planner.hasRefused && planner.awaited.length === 0 ? fingerprint : undefined
+    this.#settled = moves.length === 0 && !planner.lacksTarget && planner.awaited.length === 0 ? fingerprint : undefined
     const idleMs = this.#planning.restAfter(planning.read())
     const gate = this.#gate
     await gate.refresh(survey, movers.length, options)

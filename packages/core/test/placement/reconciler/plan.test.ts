@@ -65,6 +65,14 @@ const next = (of: Case) => planOf(of).move?.allocations.join('')
 const one = { min: 1, max: 1 }
 
 describe('a move', () => {
+  it('lacks a target while only peers of a crowded domain have room, and none once the pin is spread', () => {
+    const pin = { min: 2, max: 2, regions: 'eeeeu', restores: true }
+    const crowded = { ...pin, allocations: ['A', 'B'] }
+    expect(planOf({ ...crowded, dispositions: { E: 'full' } })).toMatchObject({ move: undefined, lacksTarget: true })
+    expect(next(crowded)).toBe('ABE')
+    expect(planOf({ ...pin, allocations: ['A', 'E'] })).toMatchObject({ move: undefined, lacksTarget: false })
+  })
+
   it.each(['draining', 'leaving', 'failed'] as const)(
     'adds a peer first, and drops the %s one when it has confirmed',
     (A) => {
