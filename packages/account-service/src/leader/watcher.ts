@@ -19,6 +19,8 @@ const SHARE_MIN = 10
 /** An account whose requests make no progress is checked less and less often. */
 const DELAY_MIN_MS = 50
 const DELAY_MAX_MS = 2_000
+/** Whoever waits for a request loses up to one delay, which at this rate stays a fifth of the time so far. */
+const DELAY_GROWTH = 1.2
 /** The pause between rounds is this many times as long as a round, so that checking never crowds out pinning. */
 const PAUSE_FACTOR = 4
 /** An account that has made more requests since its last turn is in a burst. Until that ends, it gets the minimum share. */
@@ -131,7 +133,7 @@ export class RequestWatcher {
       turn.reads = reads
       pending.push(...own.map((request) => ({ request, reads })))
       turn.dueAt = deps.clock.monotonic() + turn.delayMs
-      turn.delayMs = Math.min(2 * turn.delayMs, DELAY_MAX_MS)
+      turn.delayMs = Math.min(Math.round(DELAY_GROWTH * turn.delayMs), DELAY_MAX_MS)
     }
     const { retired = [], others = [] } = Object.groupBy(pending, ({ request: { state } }) =>
       state === 'retired' ? state : 'others',

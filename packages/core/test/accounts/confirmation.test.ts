@@ -11,7 +11,7 @@ import { expect, it, vi } from 'vitest'
 import { cidOf } from '../../../replica/test/support/cids.ts'
 import type { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { addOptions, collect } from '../../../replica/test/support/uploads.ts'
-import { reaches, until, virtualPeer } from '../support/virtual-peer.ts'
+import { now, pass, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
 import { ALL, account, backupOf, cidsOf, flat, once, ROOT } from './support.ts'
 
 const dagOf = (text: string): string => CID.createV1(dagPb.code, parseCid(cidOf(text)).multihash).toString()
@@ -37,6 +37,19 @@ it('a request waits for a read of its content, even if its account has no quota 
   await reaches(alice, id, 'pinning')
   release()
   await reaches(alice, id, 'pinned')
+})
+
+it.each([500, 900, 3_000, 5_000])('a read of %i ms is confirmed within a share of that time', async (ms) => {
+  const { cluster, ipfs } = await virtualPeer()
+  const alice = await account(cluster, 'alice')
+  ipfs.blocks.set(cid, dagPb.encode({ Links: [] }))
+  const release = blockReads(ipfs, [cid])
+  const { id } = await alice.requests.create({ cid })
+  await pass(ms)
+  release()
+  const releasedAt = now()
+  await reaches(alice, id, 'pinned')
+  expect(now() - releasedAt).toBeLessThanOrEqual(100 + ms / 5)
 })
 
 it("one account's long reads delay neither another account nor its own small pins", async () => {
