@@ -20,6 +20,10 @@ await bundleProgram({
   separatePackages: ['socks'],
 })
 await warmUp('bin/ipfs-cluster-ctl', oneCommand)
+// The launcher starts a backup with V8 flags, so it has its own cache.
+await warmUp('bin/ipfs-cluster-ctl', ({ start, signal }) =>
+  waitForExit(start(['save', '--only-hash', 'bin'], { cached: true }), signal),
+)
 
 /**
  * Warms up V8's code cache by running one successful command. One is enough to exercise the code that all commands

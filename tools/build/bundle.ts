@@ -68,7 +68,8 @@ export async function bundleProgram({
 }: BundleOptions): Promise<void> {
   // Delete old code caches. V8 could mistake a stale cache for a valid one, because it only compares the length of the
   // source.
-  for (const name of ['program', 'daemon']) await rm(join(folder, `${name}.${process.arch}.cache`), { force: true })
+  for (const name of ['program', 'daemon', 'backup'])
+    await rm(join(folder, `${name}.${process.arch}.cache`), { force: true })
   const options = {
     metafile: true,
     external: [...external],

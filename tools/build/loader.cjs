@@ -11,9 +11,11 @@ const { Script } = require('node:vm')
 
 const file = join(__dirname, 'program.cjs')
 const isDaemon = process.argv.includes(process.argv[1]?.endsWith('ipfs-cluster-follow.cjs') ? 'run' : 'daemon')
+const isBackup = process.execArgv.includes('--max-semi-space-size=4')
 // The daemon runs ten times as much code as other commands, so it has its own code cache to keep their cache small.
+// So has ctl's backup, because its launcher adds V8 flags, and V8 rejects a cache that was written with other flags.
 // Caches are also per CPU architecture, because V8 would wrongly accept one from another architecture.
-const cacheFile = join(__dirname, `${isDaemon ? 'daemon' : 'program'}.${process.arch}.cache`)
+const cacheFile = join(__dirname, `${isDaemon ? 'daemon' : isBackup ? 'backup' : 'program'}.${process.arch}.cache`)
 // biome-ignore lint/suspicious/noUndeclaredEnvVars: only set by the build for its warm-up run
 const isWarmUp = process.env.WRITE_CODE_CACHE === '1'
 

@@ -67,6 +67,24 @@ describe('the bundled program', () => {
     expect(await written(child)).toMatchObject({ code: 1, stderr: expect.stringContaining('error writing output') })
   })
 
+  it.each([
+    ['another command', ['add', '-r']],
+    ['a backup', ['save']],
+  ])('has a code cache that V8 accepts for %s', async (_, command) => {
+    const spy = join(root, 'spy.cjs')
+    writeFileSync(
+      spy,
+      `const vm = require('node:vm')
+      vm.Script = class extends vm.Script {
+        constructor(...args) { super(...args); console.error('rejected:', this.cachedDataRejected) }
+      }`,
+    )
+    const NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} --require ${spy}`
+    const args = [...command, '--only-hash', 'bin']
+    const child = spawn(join(APP, 'bin/ipfs-cluster-ctl'), args, { cwd: root, env: { ...env, NODE_OPTIONS } })
+    expect(await written(child)).toMatchObject({ code: 0, stderr: 'rejected: false\n' })
+  })
+
   it('starts regardless of the state of its code cache', async () => {
     const { host } = await startCluster()
     const cache = join(root, `dist/program.${process.arch}.cache`)
