@@ -28,7 +28,10 @@ const refuse = (why: string): never => {
  */
 export function parseChunker(text: string): Chunker {
   const [name, ...parameters] = text.split('-')
-  if (name === 'size') return rejectingTinyChunks(text, fixedSize(sizeOf(parameters)))
+  if (name === 'size') {
+    const size = sizeOf(parameters)
+    return size > TINY ? fixedSize(size) : rejectingTinyChunks(text, fixedSize(size))
+  }
   if (name === 'buzhash') return buzhash
   if (name !== 'rabin')
     return refuse(

@@ -1,15 +1,12 @@
 import { encodeFileName } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { encode } from '@ipld/dag-pb'
-import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
-import { create } from 'multiformats/hashes/digest'
 import type { Hasher } from './hashers.ts'
 import { encodeUnixFs, fileSizeOf, TAG, TYPES, type UnixFs } from './unixfs.ts'
 
 export const DAG_PB = 0x70
-const SHA2_256 = 0x12
 /** Yield to the event loop after encoding this many links, which takes 4 ms. A directory can have 7,000 links. */
 const LINKS_PER_YIELD = 1_000
 
@@ -48,7 +45,7 @@ export class NodeMaker {
 
   /** Builds a raw block from a chunk. A raw block always gets a CIDv1. */
   async raw(chunk: Uint8Array): Promise<Node> {
-    const data = this.#copy(chunk)
+    const data = joined([chunk], this.#allocate)
     const cid = CID.createV1(raw.code, this.#hasher.digest(data))
     const size = BigInt(data.length)
     await this.#put(cid, data)
@@ -71,20 +68,14 @@ export class NodeMaker {
       if (links.length > LINKS_PER_YIELD) await yieldToEventLoop()
     }
     const message = metadata ? Buffer.concat([encodeUnixFs(data), metadata]) : encodeUnixFs(data)
-    const block = this.#copy(Buffer.concat([...parts, encode({ Data: message, Links: [] })]))
+    const block = joined([...parts, encode({ Data: message, Links: [] })], this.#allocate)
     const size = links.reduce((sum, { node }) => sum + node.size, BigInt(block.length))
     return { cid: await this.#putDagPb(block), size, fileSize: fileSizeOf(data) }
   }
 
-  #copy(bytes: Uint8Array): Uint8Array {
-    const block = this.#allocate(bytes.length)
-    block.set(bytes)
-    return block
-  }
-
   async #putDagPb(block: Uint8Array): Promise<Uint8Array> {
     const digest = this.#hasher.digest(block)
-    const cid = this.#cidVersion === 0 ? CID.createV0(create(SHA2_256, digest.digest)) : CID.createV1(DAG_PB, digest)
+    const cid = CID.create(this.#cidVersion, DAG_PB, digest)
     await this.#put(cid, block)
     return cid.bytes
   }
@@ -95,10 +86,12 @@ export class NodeMaker {
  * that are UTF-8.
  */
 export const linkBytes = ({ name, node }: NamedLink): Uint8Array => {
-  const field = (tag: number, bytes: Uint8Array) => [Uint8Array.of(tag), varintOf(bytes.length), bytes]
-  const size = [Uint8Array.of(0x18), varintOf(Number(node.size))]
-  const link = Buffer.concat([...field(0x0a, node.cid), ...field(0x12, encodeFileName(name)), ...size])
-  return Buffer.concat(field(0x12, link))
+  const nameBytes = encodeFileName(name)
+  const cidHead = [0x0a, ...varintOf(node.cid.length)]
+  const nameHead = [0x12, ...varintOf(nameBytes.length)]
+  const size = [0x18, ...varintOf(Number(node.size))]
+  const fields = [cidHead, node.cid, nameHead, nameBytes, size]
+  return joined([[0x12, ...varintOf(lengthOf(fields))], ...fields], Buffer.allocUnsafe)
 }
 
 /**
@@ -111,11 +104,23 @@ const leafBlock = (type: number, chunk: Uint8Array, allocate: Allocate): Uint8Ar
   const before = [TAG.type, type, ...(length === 0 ? [] : [TAG.data, ...varintOf(length)])]
   const after = [TAG.fileSize, ...varintOf(length)]
   const head = [0x0a, ...varintOf(before.length + length + after.length), ...before]
-  const block = allocate(head.length + length + after.length)
-  block.set(head)
-  block.set(chunk, head.length)
-  block.set(after, head.length + length)
-  return block
+  return joined([head, chunk, after], allocate)
 }
 
-const varintOf = (value: number): Uint8Array => varint.encodeTo(value, new Uint8Array(varint.encodingLength(value)))
+/** Headers are plain arrays, which cost a fraction of small typed ones. */
+type Parts = readonly ArrayLike<number>[]
+
+const lengthOf = (parts: Parts): number => parts.reduce((sum, { length }) => sum + length, 0)
+
+function joined(parts: Parts, allocate: Allocate): Uint8Array {
+  const bytes = allocate(lengthOf(parts))
+  let at = 0
+  for (const part of parts) {
+    bytes.set(part, at)
+    at += part.length
+  }
+  return bytes
+}
+
+const varintOf = (value: number): readonly number[] =>
+  value < 0x80 ? [value] : [0x80 + (value % 0x80), ...varintOf(Math.floor(value / 0x80))]

@@ -46,6 +46,7 @@ export function metadataOf(
   { type, mode, mtime }: AddSource,
   { preserveMode, preserveMtime }: Pick<AddOptions, 'preserveMode' | 'preserveMtime'>,
 ): Uint8Array | undefined {
+  if (!preserveMode && !preserveMtime) return undefined
   const out = writer()
   // Kubo stores no mode for a symlink, and takes a file's mode 0 for "none".
   const hasMode = preserveMode && mode !== undefined && (type === 'directory' || (type === 'file' && mode & 0o7777))
