@@ -34,6 +34,9 @@ const responseOf = (res: IncomingMessage, via: string): TransportResponse => ({
   trailer: (name) => pairsOf(res.rawTrailers, name),
 })
 
+/** A chunk up to this size, such as the header of a block, is not waited for, and so shares a system call with the next. */
+const COPIED_BYTES_MAX = 1024
+
 /**
  * Sends a request body. The next chunk is only read once the previous one has been flushed, so the source can reuse one
  * buffer. Otherwise, allocating buffers would be the main cost of sending a large file.
@@ -51,7 +54,9 @@ async function sendBody(req: ClientRequest, body: AsyncIterable<Uint8Array>): Pr
     if (isClosed) return
     await new Promise<void>((resolve) => {
       wake = resolve
-      req.write(chunk, () => resolve())
+      const isCopied = chunk.length <= COPIED_BYTES_MAX
+      const hasRoom = req.write(isCopied ? Buffer.from(chunk) : chunk, () => resolve())
+      if (isCopied && hasRoom) resolve()
     })
   }
   req.end()
