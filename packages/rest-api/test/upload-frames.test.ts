@@ -112,3 +112,11 @@ test('a large block is not copied by the encoder, nor by the parser if it arrive
   const [, parsed] = await parse(body)
   expect(parsed?.type === 'block' && parsed.data.buffer === body.buffer).toBe(true)
 })
+
+test.each([0, 600, 2_000])('a scratch buffer of %i bytes changes no byte of the body', (size) => {
+  const blockOf = (length: number, fill: number) =>
+    ({ type: 'block', cid: 'bafkqaaa', data: Buffer.alloc(length, fill + 1) }) as const
+  const parts = [START, ...[100, 200_000, 1_000, 200_000, 3].map(blockOf)]
+  const chunks = Array.from(encodeParts(parts, new Uint8Array(size)), (chunk) => Buffer.from(chunk))
+  expect(Buffer.concat(chunks).equals(encode(...parts))).toBe(true)
+})

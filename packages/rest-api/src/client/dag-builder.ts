@@ -22,17 +22,17 @@ async function* asReceived(sources: AsyncIterable<AddSource>): AsyncIterable<Add
   }
 }
 
-/** The blocks of a CAR file are views of its chunks, but the source may reuse its buffer. */
+/** The decoder keeps views of earlier chunks, but the source may reuse its buffer. */
 async function* copied(content: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   for await (const chunk of content) yield Buffer.from(chunk)
 }
 
-const buildFromCar: DagBuilder = async (sources, { put, emit }) => {
+const buildFromCar: DagBuilder = async (sources, { put, emit, allocate }) => {
   const roots: CidText[] = []
   // The sources throw at a second entry.
   for await (const source of asReceived(sources)) {
     if (source.type !== 'file') throw badRequest('expected CAR file is not of type file')
-    const output = await importCar(copied(source.content), put, { isRootLast: true })
+    const output = await importCar(copied(source.content), put, { isRootLast: true, allocate })
     await emit({ ...output, name: source.path })
     roots.push(output.cid)
   }

@@ -70,6 +70,8 @@ class UploadBody {
   readonly #clock: Clock
   readonly #batches: UploadBatches<End>
   readonly #buffers = new BlockBuffers()
+  /** Has room for one write of small blocks. */
+  readonly #scratch = Buffer.allocUnsafeSlow(2 * WRITE_BYTES)
   readonly #stopped = new AbortController()
   #progress = { sentBytes: 0, skippedBytes: 0, queuedBytes: 0 }
   #unanswered = 0
@@ -219,7 +221,7 @@ class UploadBody {
   }
 
   *#write(parts: readonly SentPart[]): Iterable<Uint8Array> {
-    yield* encodeParts(parts)
+    yield* encodeParts(parts, this.#scratch)
     const blocks = parts.filter((part) => part.type === 'block')
     if (blocks.length === 0) return
     this.#lastSent = blocks.at(-1)?.cid

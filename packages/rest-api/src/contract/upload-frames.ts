@@ -26,13 +26,12 @@ export type SentPart = UploadPart | { readonly type: 'invalid'; readonly why: st
 /** Copying a smaller piece costs less than a write of its own. */
 const COPIED_MAX = 64 * 1024
 
+const lengthOf = (pieces: readonly Uint8Array[]): number => pieces.reduce((sum, { length }) => sum + length, 0)
+
 function frame(name: keyof typeof FRAMES, ...payload: readonly Uint8Array[]): readonly Uint8Array[] {
   const header = Buffer.allocUnsafe(HEADER_BYTES)
   header.writeUInt8(FRAMES[name].type)
-  header.writeUInt32BE(
-    payload.reduce((sum, { length }) => sum + length, 0),
-    1,
-  )
+  header.writeUInt32BE(lengthOf(payload), 1)
   return [header, ...payload]
 }
 
@@ -56,15 +55,28 @@ function piecesOf(part: SentPart): readonly Uint8Array[] {
   }
 }
 
-/** Encodes parts as few chunks. The data of a large block is a chunk of its own, so that it is not copied. */
-export function* encodeParts(parts: readonly SentPart[]): Iterable<Uint8Array> {
+/**
+ * Encodes parts as few chunks. The data of a large block is a chunk of its own, so that it is not copied. The other pieces
+ * are joined in `scratch` if they fit, and such a chunk is valid only until the next is requested.
+ */
+export function* encodeParts(parts: readonly SentPart[], scratch?: Uint8Array): Iterable<Uint8Array> {
   const small: Uint8Array[] = []
   for (const piece of parts.flatMap(piecesOf)) {
     if (piece.length <= COPIED_MAX) small.push(piece)
     else {
-      if (small.length > 0) yield Buffer.concat(small.splice(0))
+      if (small.length > 0) yield joined(small.splice(0), scratch)
       yield piece
     }
   }
-  if (small.length > 0) yield Buffer.concat(small)
+  if (small.length > 0) yield joined(small, scratch)
+}
+
+function joined(pieces: readonly Uint8Array[], scratch: Uint8Array | undefined): Uint8Array {
+  if (scratch === undefined || lengthOf(pieces) > scratch.length) return Buffer.concat(pieces)
+  let length = 0
+  for (const piece of pieces) {
+    scratch.set(piece, length)
+    length += piece.length
+  }
+  return scratch.subarray(0, length)
 }
