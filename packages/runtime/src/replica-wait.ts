@@ -5,6 +5,8 @@ import { pause } from './abort.ts'
 
 const POLL_MIN_MS = 25
 const POLL_MAX_MS = 1_000
+/** A pause is this share of the time waited so far, which is the most that it can add to a request. */
+const POLL_SHARE = 1 / 16
 
 /** For how many milliseconds a wait goes on while a replica is in each state. */
 export const REPLICA_TIMEOUTS: Readonly<Record<Exclude<Replica['state'], 'pinned'>, number>> = {
@@ -19,8 +21,10 @@ export const REPLICA_TIMEOUTS: Readonly<Record<Exclude<Replica['state'], 'pinned
 
 /** Yields the number of each poll, from 0, with growing pauses in between. Throws once `signal` aborts. */
 export async function* replicaPolls(clock: Clock, signal: AbortSignal): AsyncGenerator<number, never> {
+  const start = clock.monotonic()
   for (let poll = 0; ; poll++) {
     yield poll
-    await pause(clock, Math.min(POLL_MIN_MS * 2 ** poll, POLL_MAX_MS), signal)
+    const shareMs = Math.floor((clock.monotonic() - start) * POLL_SHARE)
+    await pause(clock, Math.min(Math.max(shareMs, POLL_MIN_MS), POLL_MAX_MS), signal)
   }
 }
