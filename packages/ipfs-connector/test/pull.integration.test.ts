@@ -1,7 +1,8 @@
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Block, IpfsPinStatus, type PullRequest, pinOf, type ReadAhead } from '@cluster/interface'
+import { type Block, type BlockRun, IpfsPinStatus, type PullRequest, pinOf, type ReadAhead } from '@cluster/interface'
 import { node, rawBlock, stream, tree } from '@cluster/ipfs-connector/testing'
+import { allocateBuffer } from '@cluster/runtime/buffers'
 import { describe, expect, it, vi } from 'vitest'
 import { startNode, tempFolder } from './nodes.ts'
 
@@ -22,12 +23,13 @@ function membersWith(blocks: readonly Block[]) {
 }
 
 describe('a pin of an embedded node', () => {
-  it('pulls what the node lacks from the members, and stores it in reading order', async () => {
+  it('pulls what the node lacks from the members, and stores each run in one piece', async () => {
     const folder = await tempFolder()
     const ipfs = await startNode(folder)
     const { root, blocks, leaves } = tree('file', 200)
     await ipfs.blockPut(stream(leaves.slice(0, 20)))
     const { members, sent } = membersWith(blocks)
+    const pull = vi.spyOn(members, 'pull')
     let progress = {}
     await ipfs.pin(pinOf(root), { members, onProgress: (now) => (progress = now) })
     expect(sent.toSorted()).toEqual([root, ...leaves.slice(20).map(({ cid }) => cid)].sort())
@@ -35,7 +37,41 @@ describe('a pin of an embedded node', () => {
     expect(await ipfs.readBack(pinOf(root), { isWhole: true })).toMatchObject({ blocks: 201, bad: 0 })
     const pack = await readFile(join(folder, 'repo/packs/00000001.pack'), 'latin1')
     const stored = [...pack.matchAll(/file leaf (\d+)/g)].map(([, number]) => Number(number))
-    expect(stored).toEqual(leaves.map((_, i) => i))
+    expect(stored).toHaveLength(leaves.length)
+    const pieces = stored.filter((number, i) => stored[i - 1] !== number - 1)
+    expect(pieces.length).toBeLessThanOrEqual(pull.mock.calls.length)
+  })
+
+  it('frees each pulled block once it is stored', async () => {
+    const ipfs = await startNode(await tempFolder())
+    const { root, blocks } = tree('freed'.padEnd(40_000), 20)
+    const { members } = membersWith(blocks)
+    const buffers: Buffer[] = []
+    const pull: ReadAhead['pull'] = async (...args) =>
+      (await members.pull(...args)).map((data) => {
+        if (data === undefined || data.length < 40_000) return data
+        const buffer = allocateBuffer(data.length).fill(data)
+        buffers.push(buffer)
+        return buffer
+      })
+    await ipfs.pin(pinOf(root), { members: { ...members, pull } })
+    expect(buffers.map(({ length }) => length)).toEqual(Array(20).fill(0))
+    expect(await ipfs.readBack(pinOf(root), { isWhole: true })).toMatchObject({ blocks: 21, bad: 0 })
+  })
+
+  it('stores no run that arrives after the pin has ended', async () => {
+    const ipfs = await startNode(await tempFolder())
+    const late = rawBlock('late')
+    const [ended, arrival] = [new AbortController(), Promise.withResolvers<BlockRun>()]
+    const pull = () => {
+      ended.abort()
+      setImmediate(arrival.resolve, [late.data])
+      return arrival.promise
+    }
+    const members = { pull, allow: () => 0 }
+    await expect(ipfs.pin(pinOf(late.cid), { members, signal: ended.signal })).rejects.toThrow()
+    await ipfs.blockPut(stream([rawBlock('later')]))
+    expect(await ipfs.blockSizes([late.cid])).toEqual([undefined])
   })
 
   it('pulls the leaves again whose pack has been deleted', async () => {

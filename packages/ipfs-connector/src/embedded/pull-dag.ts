@@ -3,26 +3,19 @@ import type { BlockRun, PullRequest, ReadAhead } from '@cluster/interface'
 import { cidFromBytes, isIdentity } from '@cluster/interface/forms'
 import { unlessAborted } from '@cluster/runtime'
 import { FingerprintSet } from '@cluster/runtime/fingerprints'
-import { lru } from '@cluster/runtime/lru'
 import type { CID } from 'multiformats/cid'
 import type { Work } from './garbage-collector.ts'
 import { ancestorBelow, type PinnedSubtrees } from './pinned-subtrees.ts'
 import { DAG_PB, type Repo } from './repo.ts'
 import type { StoredBlock } from './store/stored-block.ts'
 
-/** Pulled blocks are stored in one write once they reach either limit. */
-const WRITE = { bytes: 1 << 20, blocks: 1_024 }
-/** As much as all walks may read ahead. */
-const UNWRITTEN_BYTES = 32 << 20
-const ENTRY_BYTES = 300
 const MISSING = new Error('no member has supplied the block')
 
-/** The blocks that are on their way into the repository, so that versions which are pinned together pull each once. */
-export class Pulls {
-  /** `requests` are those of all the pins that wait for the pull. */
-  readonly running = new Map<BlockKey, { readonly ended: Promise<void>; readonly requests: PullRequest[] }>()
-  readonly unwritten = lru<Uint8Array>(UNWRITTEN_BYTES, { weightOf: ({ length }) => length + ENTRY_BYTES })
-}
+/**
+ * The blocks that are on their way into the repository, so that versions which are pinned together pull each once.
+ * `requests` are those of all the pins that wait for the pull.
+ */
+export class Pulls extends Map<BlockKey, { readonly ended: Promise<void>; readonly requests: PullRequest[] }> {}
 
 export interface PullDeps {
   readonly repo: Pick<Repo, 'stats' | 'getRun'>
@@ -42,12 +35,12 @@ interface Link {
 }
 
 /**
- * Walks a DAG as far as no other pin has it, and pulls the blocks that the repository lacks from the members. They are stored in the order in
- * which a download reads them. Returns false at the first block that no member supplies.
+ * Walks a DAG as far as no other pin has it, and pulls the blocks that the repository lacks from the members. Returns false
+ * at the first block that no member supplies.
  */
 export async function pullDag(deps: PullDeps, root: CID): Promise<boolean> {
   const { members, subtrees, signal, onBlock } = deps
-  using source = new Source(deps)
+  await using source = new Source(deps)
   const readAhead: ReadAhead<CID> = { pull: source.pull, allow: (buffer) => members.allow(buffer) }
   const reached = new FingerprintSet()
   const follow = ({ cid, ancestor: own }: Link, data: Uint8Array, isSkipped: boolean) => {
@@ -55,7 +48,10 @@ export async function pullDag(deps: PullDeps, root: CID): Promise<boolean> {
     const ancestor = ancestorBelow(cid, data, own)
     // The same bytes may have links under one codec and none under another.
     const unreached = links.filter((link) => reached.add(`${link.code} ${keyOf(link)}`))
-    return { value: { cid, data }, links: unreached.map((link) => ({ cid: link, ancestor })) }
+    return {
+      value: source.leafBytes.get(data) ?? data.length,
+      links: unreached.map((link) => ({ cid: link, ancestor })),
+    }
   }
   const open = (link: Link, data: Uint8Array) => {
     const skips = source.leafBytes.has(data) || subtrees.skips(link.cid, data, link.ancestor)
@@ -63,28 +59,17 @@ export async function pullDag(deps: PullDeps, root: CID): Promise<boolean> {
       ? skips.then((isSkipped) => follow(link, data, isSkipped))
       : follow(link, data, skips)
   }
-  const batch: StoredBlock[] = []
-  let bytes = 0
+  const getter = Object.assign(source.get, { readAhead, releasesRuns: true })
   try {
-    for await (const { cid, data } of walkInOrder(Object.assign(source.get, { readAhead }), {
-      root: { cid: root, ancestor: undefined },
-      open,
-    })) {
+    for await (const bytes of walkInOrder(getter, { root: { cid: root, ancestor: undefined }, open })) {
       signal.throwIfAborted()
-      onBlock(source.leafBytes.get(data) ?? data.length)
-      if (!source.pulled.has(data)) continue
-      bytes += data.length
-      if (batch.push({ key: keyOf(cid), data }) < WRITE.blocks && bytes < WRITE.bytes) continue
-      bytes = 0
-      await source.write(batch.splice(0))
+      onBlock(bytes)
     }
     return true
   } catch (err) {
     signal.throwIfAborted()
     if (err !== MISSING) throw err
     return false
-  } finally {
-    if (batch.length > 0) await source.write(batch)
   }
 }
 
@@ -93,15 +78,17 @@ interface Wanted {
   readonly key: BlockKey
 }
 
-/** Reads runs from the repository, and what that lacks from the members. */
-class Source implements Disposable {
-  /** The blocks that are not stored yet. */
-  readonly pulled = new WeakSet<Uint8Array>()
+/**
+ * Reads runs from the repository, and what that lacks from the members. It stores each pulled run before it returns it,
+ * so a pack has the blocks in the runs in which a download reads them.
+ */
+class Source implements AsyncDisposable {
   /** A stored leaf is not read. An empty array stands for it, whose entry here has its size. */
   readonly leafBytes = new WeakMap<Uint8Array, number>()
   readonly #deps: PullDeps
-  /** What this source has added to `Pulls.unwritten`. Undefined once it is disposed of. */
-  #shared: Set<BlockKey> | undefined = new Set()
+  /** The last write. The repository completes them in order. */
+  #writing: Promise<void> | undefined
+  #isDisposed = false
   /** Set once all members were asked for a block in vain. They are asked for no more. */
   #hasGivenUp = false
 
@@ -116,8 +103,7 @@ class Source implements Disposable {
   }
 
   readonly pull = async (cids: readonly CID[], request: PullRequest): Promise<BlockRun> => {
-    const { pulls, signal } = this.#deps
-    const { running } = pulls
+    const { pulls: running, signal } = this.#deps
     const wanted = cids.map((cid) => ({ cid, key: keyOf(cid) }))
     const first = wanted[0]?.key ?? ''
     for (let other = running.get(first); other !== undefined; other = running.get(first)) {
@@ -142,29 +128,22 @@ class Source implements Disposable {
     }
   }
 
-  async write(blocks: readonly StoredBlock[]): Promise<void> {
-    await this.#deps.store(blocks)
-    for (const { key } of blocks) if (this.#shared?.delete(key)) this.#deps.pulls.unwritten.delete(key)
-  }
-
-  [Symbol.dispose](): void {
-    for (const key of this.#shared ?? []) this.#deps.pulls.unwritten.delete(key)
-    this.#shared = undefined
+  /** A pin that has ended stores nothing more, since nothing would hold those blocks. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isDisposed = true
+    await Promise.allSettled([this.#writing])
   }
 
   async #read(wanted: readonly Wanted[], request: PullRequest): Promise<BlockRun> {
-    const { repo, pulls, work, signal } = this.#deps
+    const { repo, work, signal } = this.#deps
     signal.throwIfAborted()
-    // A block leaves `unwritten` only after its write, so this comes before the lookup.
-    const unwritten = wanted.map(({ key }) => pulls.unwritten.get(key))
     await Promise.all(wanted.map(({ key }) => work.hold(key)))
     const stats = await repo.stats(wanted.map(({ key }) => key))
     const blocks = new Map<Wanted, Uint8Array | undefined>()
     const [inner, missing]: [Wanted[], Wanted[]] = [[], []]
     for (const [i, block] of wanted.entries()) {
-      const [stat, data] = [stats[i], unwritten[i]]
-      if (stat === undefined && data === undefined) missing.push(block)
-      else if (stat === undefined) blocks.set(block, this.#asPulled(data))
+      const stat = stats[i]
+      if (stat === undefined) missing.push(block)
       else if (isLeaf(block.cid) || (block.cid.code === DAG_PB && stat.isLeaf))
         blocks.set(block, this.#standInFor(stat.size))
       else inner.push(block)
@@ -175,13 +154,13 @@ class Source implements Disposable {
       this.#pullMissing(missing, request),
     ])
     for (const [i, block] of inner.slice(0, read.length).entries()) blocks.set(block, read[i])
-    for (const [i, block] of missing.slice(0, pulled.length).entries()) blocks.set(block, this.#asPulled(pulled[i]))
+    for (const [i, block] of missing.slice(0, pulled.length).entries()) blocks.set(block, pulled[i])
     const end = wanted.findIndex((block) => !blocks.has(block))
     return wanted.slice(0, end < 0 ? undefined : end).map((block) => blocks.get(block))
   }
 
   async #pullMissing(missing: readonly Wanted[], request: PullRequest): Promise<BlockRun> {
-    const { members, pulls } = this.#deps
+    const { members, store, signal } = this.#deps
     // The repository stores only verified blocks.
     const isVerifiable = missing.length > 0 && missing.every(({ cid }) => hasKnownHash(cid))
     const mayPull = isVerifiable && !this.#hasGivenUp
@@ -192,13 +171,11 @@ class Source implements Disposable {
         )
       : []
     this.#hasGivenUp ||= mayPull && run.length === 0
-    for (const [i, { key }] of missing.entries()) if (run[i] && this.#shared?.add(key)) pulls.unwritten.set(key, run[i])
-    return run.length === 0 ? missing.map(() => undefined) : run
-  }
-
-  #asPulled(data: Uint8Array | undefined): Uint8Array | undefined {
-    if (data !== undefined) this.pulled.add(data)
-    return data
+    if (run.length === 0 || this.#isDisposed) return missing.map(() => undefined)
+    signal.throwIfAborted()
+    this.#writing = store(missing.flatMap(({ key }, i) => (run[i] === undefined ? [] : { key, data: run[i] })))
+    await this.#writing
+    return run
   }
 
   #standInFor(size: number): Uint8Array {
