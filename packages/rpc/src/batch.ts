@@ -103,7 +103,10 @@ async function outcomeOf(method: Method, index: number, encoded: Uint8Array, han
     return failed(index, serverFailure(`msgpack decode error: ${errorText(err)}`))
   }
   try {
-    return { index, reply: method.reply.encode(await handle(arg)), failure: undefined }
+    const value = await handle(arg)
+    const reply = method.reply.encode(value)
+    method.release?.(value)
+    return { index, reply, failure: undefined }
   } catch (err) {
     return failed(index, failureOf(err))
   }

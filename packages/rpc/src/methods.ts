@@ -27,6 +27,8 @@ export interface UnaryMethod<A, R> {
   /** Maximum argument and reply sizes. Default 1 MiB and 16 MiB. */
   readonly argBytesMax: number
   readonly replyBytesMax: number
+  /** Frees the buffers of a handler's reply. The server calls it once it has encoded that reply. */
+  release?(reply: R): void
 }
 
 /** A bidirectional streaming method, with any number of arguments and replies. */
@@ -65,7 +67,10 @@ export interface MethodOptions<A, R> {
 const SIZES = { argBytesMax: 1 << 20, replyBytesMax: 16 << 20 }
 
 export const unary = <A, R, const N extends string = never>(
-  options: MethodOptions<A, R> & { readonly as?: N } & Pick<UnaryMethod<A, R>, 'isBatched' | 'batchedBytesMax'>,
+  options: MethodOptions<A, R> & { readonly as?: N } & Pick<
+      UnaryMethod<A, R>,
+      'isBatched' | 'batchedBytesMax' | 'release'
+    >,
 ): UnaryMethod<A, R> & { readonly as?: N } => ({ kind: 'unary', ...SIZES, ...options })
 
 export const streaming = <A, R>(options: MethodOptions<A, R>): StreamingMethod<A, R> => ({

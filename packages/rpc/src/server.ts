@@ -251,9 +251,12 @@ class Call {
   }
 
   unary(method: UnaryMethod<unknown, unknown>, handler: UnaryHandler, context: CallContext): Promise<boolean> {
-    return this.#withArg(method, async (arg) =>
-      this.#send(SUCCESS, method.reply, await this.#unlessGone(handler(arg, context))),
-    )
+    return this.#withArg(method, async (arg) => {
+      const reply = await this.#unlessGone(handler(arg, context))
+      const hasRoom = this.#write(SUCCESS, method.reply, reply)
+      method.release?.(reply)
+      if (!hasRoom) await this.#drained()
+    })
   }
 
   batch(method: UnaryMethod<unknown, unknown>, handler: UnaryHandler, context: CallContext): Promise<boolean> {

@@ -56,6 +56,13 @@ test('a hundred calls in one event-loop iteration need two messages, and each ge
   expect(seen.messages).toBe(2)
 })
 
+test('a reply is released after it has been encoded, alone or in a batch', async () => {
+  const released: string[] = []
+  const { all } = await pair({ sizes: { release: (reply: string) => released.push(reply) } })
+  expect([await all('a'), await all('b', 'busy', 'c')]).toEqual([['A'], ['B', 'BUSY', 'C']])
+  expect(released).toEqual(['A', 'B', 'C'])
+})
+
 test('an error, or an argument that is too large, fails only its own call', async () => {
   const { all } = await pair()
   const outcomes = await all('a', 'busy', 'x'.repeat(10_000), 'x'.repeat(30_000), 'b')

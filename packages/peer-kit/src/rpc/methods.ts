@@ -33,7 +33,7 @@ import { operationMethods } from './operation-methods.ts'
 import { ORPHANS_MAX } from './orphans.ts'
 import { decodePeerLinks } from './peer-links.ts'
 import { progressReply, progressRequest } from './progress.ts'
-import { blockRun, RUN_BYTES, wantedRun } from './pull.ts'
+import { blockRun, ONE_CID_BYTES, RUN_BYTES, releaseRun, wantedRun } from './pull.ts'
 import { contentRequest, readRequest, readResult } from './replica-read.ts'
 import { decodeReportChunk, decodeReportRequest } from './replica-report.ts'
 import {
@@ -162,8 +162,10 @@ export const peerMethods = defineMethods({
     as: 'pullBlocks',
     isBulk: true,
     isBatched: true,
+    batchedBytesMax: ONE_CID_BYTES,
     arg: wantedRun,
     reply: blockRun,
+    release: releaseRun,
     access: 'trusted',
     replyBytesMax: RUN_BYTES + BLOCK_BYTES_MAX,
   }),
