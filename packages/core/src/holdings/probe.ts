@@ -23,6 +23,8 @@ import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import { mapInParallel } from '@cluster/runtime/parallel'
 import { LOOKUP_CONCURRENCY, type OwnHoldings } from './own-holdings.ts'
 
+const HOLDINGS_CALLS = 8
+
 export interface ProbeDeps {
   readonly self: PeerId
   readonly remote: Pick<
@@ -103,10 +105,8 @@ export class Probe {
         return info !== 'unsupported' && info.status === TrackerStatus.pinned ? ('pin' as const) : undefined
       })
     }
-    const holdings: (Holding | undefined)[] = []
-    for (const batch of batchesOf(cids, HOLDINGS_MAX))
-      holdings.push(...(await within(clock, PEER_TIMEOUT_MS, options, (to) => ask(batch, to))))
-    return holdings
+    const askInTime = (batch: readonly CidText[]) => within(clock, PEER_TIMEOUT_MS, options, (to) => ask(batch, to))
+    return (await mapInParallel([...batchesOf(cids, HOLDINGS_MAX)], HOLDINGS_CALLS, askInTime)).flat()
   }
 
   /** Whether the peer has the blocks of a pin, even if IPFS has not pinned them. Throws for a Go peer. */

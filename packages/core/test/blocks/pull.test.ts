@@ -1,7 +1,9 @@
-import { type BlockRun, type PeerId, pinOf } from '@cluster/interface'
+import { linksOf, walkInOrder } from '@cluster/connector-kit'
+import { type BlockRun, type PeerId, pinOf, type ReadAhead } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
-import { expect, it } from 'vitest'
+import { CID } from 'multiformats/cid'
+import { describe, expect, it } from 'vitest'
 import type { WantedRun } from '../../../peer-kit/src/rpc/pull.ts'
 import { BlockReader } from '../../../replica/src/blocks/read/reader.ts'
 import { dagAt } from '../../src/content/files.ts'
@@ -56,7 +58,19 @@ function setUp(then: Holder, other: Holder = far) {
     expect(value.equals(Buffer.concat(chunks))).toBe(true)
     return ms
   }
-  return { reader, calls, sent, timed, download }
+  const replicate = async () => {
+    using members = reader.forPinning(pin, () => pin.allocations, new AbortController())
+    const pull: ReadAhead<CID>['pull'] = (cids, request) => members.pull(cids.map(String), request)
+    const get = async (cid: CID) => (await pull([cid], { bytesMax: 0, isNeeded: true }))[0] ?? expect.unreachable()
+    const walk = walkInOrder(Object.assign(get, { readAhead: { pull, allow: members.allow } }), {
+      root: { cid: CID.parse(root) },
+      open: ({ cid }, value) => ({ value, links: linksOf(cid, value).map((link) => ({ cid: link })) }),
+    })
+    const { ms, value } = await timed(Array.fromAsync(walk))
+    expect(Buffer.concat(value.slice(1)).equals(Buffer.concat(chunks))).toBe(true)
+    return ms
+  }
+  return { reader, calls, sent, timed, download, replicate }
 }
 
 it('downloads 16 MiB from a distant peer in a few round trips, and each block once', async () => {
@@ -65,15 +79,38 @@ it('downloads 16 MiB from a distant peer in a few round trips, and each block on
   expect(sent.bytes).toBeLessThan(65 * CHUNK)
 })
 
-it.each<[string, Holder, number]>([
+describe.each<[string, Holder, number]>([
   ['stalls', () => new Promise(() => {}), 2_500],
   ['fails', () => Promise.reject(new Error('stream reset')), 1_200],
   ['sends wrong bytes', async (wanted) => runOf(wanted).map(() => new Uint8Array(CHUNK).fill(255)), 1_200],
   ['sends empty runs', async () => [], 1_200],
   ['sends only the first block right', async (wanted) => runOf(wanted).map((data, i) => data.subarray(i)), 4_000],
   ['trickles', (wanted, clock) => pause(clock, 14_000).then(() => runOf(wanted)), 2_500],
-])('another holder takes over from one that %s', async (_, holder, limitMs) => {
-  expect(await setUp(holder).download()).toBeLessThan(limitMs)
+])('another holder takes over from one that %s', (_, holder, limitMs) => {
+  it.each(['download', 'replicate'] as const)('to %s a file', async (action) => {
+    expect(await setUp(holder)[action]()).toBeLessThan(limitMs)
+  })
+})
+
+/** A holder whose line takes this long for each block. */
+function withLine(blockMs: number): Holder {
+  let freeAt = 0
+  return async (wanted, clock) => {
+    const run = runOf(wanted)
+    freeAt = Math.max(freeAt, clock.monotonic()) + run.length * blockMs
+    await pause(clock, freeAt - clock.monotonic())
+    return run
+  }
+}
+
+it('uses the lines of all holders for a pin, and pulls each block once', async () => {
+  const { replicate, sent } = setUp(withLine(40), withLine(40))
+  expect(await replicate()).toBeLessThan(0.7 * 64 * 40)
+  expect(sent.bytes).toBeLessThan(65 * CHUNK)
+})
+
+it('leaves little of a pin to a holder with a much slower line', async () => {
+  expect(await setUp(withLine(20), withLine(400)).replicate()).toBeLessThan(2 * 64 * 20)
 })
 
 it('stays with the only holder after one late reply', async () => {
@@ -89,13 +126,7 @@ it('stays with the only holder after one late reply', async () => {
 })
 
 it('asks no second holder for every run on a slow line', async () => {
-  let freeAt = 0
-  const slow: Holder = async (wanted, clock) => {
-    const run = runOf(wanted)
-    freeAt = Math.max(freeAt, clock.monotonic()) + run.length * 1_300
-    await pause(clock, freeAt - clock.monotonic())
-    return run
-  }
+  const slow = withLine(1_300)
   expect(await setUp(slow, slow).download()).toBeLessThan(1.3 * 64 * 1_300)
 })
 

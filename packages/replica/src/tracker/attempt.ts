@@ -17,7 +17,7 @@ import { hasRoot, isPinned, isRootPinned } from '@cluster/peer-kit/ipfs'
 import type { TrackerDeps, TrackerEvents } from './deps.ts'
 import { confirms } from './ledger.ts'
 import type { LossCheck } from './loss-check.ts'
-import { isUpdate, type Operation } from './operation.ts'
+import { holdersOf, isUpdate, type Operation } from './operation.ts'
 import type { RepairReads } from './repair-reads.ts'
 import { type Outcome, type Run, recordProgress } from './run.ts'
 import { isOff } from './search-text.ts'
@@ -97,8 +97,7 @@ async function pinWanted(
   if (!run.isOffline && holder !== undefined) await sources.connect(holder, { signal })
   const wasHeld = confirms(await ledger.get(cid), pin)
   try {
-    const holders = () => (operation.findings.holder === undefined ? [] : [operation.findings.holder])
-    using members = run.isOffline ? undefined : sources.forPinning(pin, holders, { signal })
+    using members = run.isOffline ? undefined : sources.forPinning(pin, () => holdersOf(operation), { signal })
     await makePin(deps, pin, run, { signal, members })
   } catch (err) {
     if (!wasHeld || !isClusterError(err, 'CONTENT_NOT_HERE') || !(await hasRoot(ipfs, cid, { signal }))) throw err

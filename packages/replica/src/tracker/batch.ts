@@ -2,6 +2,7 @@ import type { AbortOptions, CidText } from '@cluster/interface'
 import { pinnedHere } from '@cluster/peer-kit'
 import { within } from '@cluster/runtime'
 import type { AttemptDeps, Running } from './attempt.ts'
+import { holdersOf } from './operation.ts'
 import type { IpfsRequest } from './request.ts'
 import type { Outcome } from './run.ts'
 
@@ -38,7 +39,7 @@ export async function attemptTogether(
     return outcomes
   } catch {
     // IPFS does not report which pin failed, so each is retried individually.
-    return runs.map(({ run }) => ({ type: run.request.isAborted ? 'aborted' : 'single' }))
+    return runs.map(aloneOrAborted)
   } finally {
     limit.cancel()
   }
@@ -52,11 +53,15 @@ export const attemptIfRootsAreHere: typeof attemptTogether = async (deps, runs, 
   return runs.map((_, i) => ({ type: sizes && sizes[i] === undefined ? 'missing' : 'single' }))
 }
 
-/** Fetches those of the pins that are small as one DAG, and then pins them together. Never throws. */
+/**
+ * Fetches those of the pins that are small as one DAG, and then pins them together. The others `leave` the batch at once,
+ * to be fetched beside it. Never throws.
+ */
 export async function fetchTogether(
   deps: AttemptDeps,
   runs: readonly Running[],
   request: IpfsRequest,
+  leave: (others: readonly Running[]) => void,
 ): Promise<readonly Outcome[]> {
   const { sources, clock, logger } = deps
   const { signal } = request
@@ -72,10 +77,13 @@ export async function fetchTogether(
       return held.filter((_, i) => (sizes?.[i] ?? Number.POSITIVE_INFINITY) <= SMALL_PIN_BYTES)
     }
     const small = (await Promise.all(byHolder.entries().map(smallOf))).flat()
-    using members = sources.forPinning(undefined, () => [...byHolder.keys()], { signal })
+    if (small.length < 2) return runs.map(aloneOrAborted)
+    leave(runs.filter((each) => !small.includes(each)))
+    const holders = [...new Set(small.flatMap(({ operation }) => holdersOf(operation)))]
+    using members = sources.forPinning(undefined, () => holders, { signal })
     // A declared size may be wrong.
     const fetch = { members, bytesMax: small.length * SMALL_PIN_BYTES, signal }
-    using lease = small.length > 1 ? await sources.fetchDags(cidsOf(small), fetch) : undefined
+    using lease = await sources.fetchDags(cidsOf(small), fetch)
     limit.cancel()
     const pinned = lease === undefined ? [] : await attemptTogether(deps, small, request, () => 0)
     for (const [i, each] of small.entries()) outcomes.set(each, pinned[i])
@@ -84,7 +92,10 @@ export async function fetchTogether(
   } finally {
     limit.cancel()
   }
-  return runs.map((each) => outcomes.get(each) ?? { type: each.run.request.isAborted ? 'aborted' : 'single' })
+  return runs.map((each) => outcomes.get(each) ?? aloneOrAborted(each))
 }
+
+/** The outcome of a pin that its batch has not pinned. */
+export const aloneOrAborted = ({ run }: Running): Outcome => ({ type: run.request.isAborted ? 'aborted' : 'single' })
 
 const cidsOf = (runs: readonly Running[]): CidText[] => runs.map(({ operation }) => operation.cid)

@@ -3,7 +3,7 @@ import { isIpfsUnreachable } from '@cluster/peer-kit'
 import { hasRoot } from '@cluster/peer-kit/ipfs'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { type AttemptDeps, attempt, type Running } from './attempt.ts'
-import { attemptIfRootsAreHere, attemptTogether, fetchTogether } from './batch.ts'
+import { aloneOrAborted, attemptIfRootsAreHere, attemptTogether, fetchTogether } from './batch.ts'
 import type { IpfsWatch } from './ipfs-watch.ts'
 import type { Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
@@ -263,27 +263,43 @@ export class Executor {
       this.#deps.operations.begun(operation, run)
     }
     this.#watchForStalls()
+    const unended = new Set<Running>(runs)
+    const end = (each: Running, outcome: Outcome) => {
+      if (!unended.delete(each)) return
+      among.delete(each.operation)
+      for (const slots of Object.values(this.#slots)) slots.runs.delete(each.run)
+      if (outcome.type === 'failed' && isClusterError(outcome.err, 'IPFS_UNREACHABLE'))
+        this.#deps.watch.report(outcome.err)
+      this.#deps.operations.ended(each.operation, each.run, outcome)
+    }
+    const leave = (some: readonly Running[]) => {
+      for (const each of some) {
+        end(each, aloneOrAborted(each))
+        each.run.request.abort()
+      }
+      // The first pin, which had the slot of the batch, may have left.
+      const [heir] = unended
+      if (heir !== undefined) this.#slots.member.runs.set(heir.run, heir.operation)
+      this.#afterEnd()
+    }
     // Use `ipfs.pinLocal` only for batches of several pins, and a normal request for a single pin. The drawback of
     // `pinLocal` is that Kubo downloads any missing blocks if it has the root block.
     const outcomes =
       runs.length === 1
         ? [await attempt(this.#deps, first, { signal: request.signal, isForGc })]
-        : await (pool === 'local' ? this.#runBatch(runs, request) : fetchTogether(this.#deps, runs, request))
-    for (const slots of Object.values(this.#slots)) slots.runs.delete(first.run)
+        : await (pool === 'local' ? this.#runBatch(runs, request) : fetchTogether(this.#deps, runs, request, leave))
     if (pool === 'local')
       this.#deps.operations.queue.isMissingContent = outcomes.some(
         ({ type }) => type === 'single' || type === 'missing',
       )
-    for (const [i, { operation, run }] of runs.entries()) {
-      among.delete(operation)
-      const outcome = outcomes[i] ?? { type: 'single' }
-      if (outcome.type === 'failed' && isClusterError(outcome.err, 'IPFS_UNREACHABLE'))
-        this.#deps.watch.report(outcome.err)
-      this.#deps.operations.ended(operation, run, outcome)
-    }
+    for (const [i, each] of runs.entries()) end(each, outcomes[i] ?? { type: 'single' })
+    this.#afterEnd()
+    return outcomes
+  }
+
+  #afterEnd(): void {
     for (const ended of this.#ended) ended()
     this.#wake()
-    return outcomes
   }
 
   async #runBatch(runs: readonly Running[], request: IpfsRequest): Promise<readonly Outcome[]> {

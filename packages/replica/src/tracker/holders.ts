@@ -2,7 +2,7 @@ import type { PeerId, Timer } from '@cluster/interface'
 import { HOLDINGS_MAX } from '@cluster/peer-kit/rpc'
 import { OrderedMap } from '@js-sdsl/ordered-map'
 import type { TrackerDeps } from './deps.ts'
-import { type Operation, runOf } from './operation.ts'
+import { hasFailed, type Operation, runOf } from './operation.ts'
 import type { Operations } from './operations.ts'
 import { isSearching } from './run.ts'
 import { needsHolder } from './step.ts'
@@ -23,6 +23,8 @@ const ASKED_FIRST = 16
 const ASK_ALL_AFTER_MS = 2_000
 /** The rest are asked at most this often, so that pins share requests. */
 const GATHER_MS = 500
+/** A member is asked about this many pins at a time, which is enough to fill the batches that fetch small ones. */
+const ASKED_AT_ONCE = 8 * HOLDINGS_MAX
 
 export interface HoldersDeps extends Pick<TrackerDeps, 'sources' | 'clock' | 'logger'> {
   readonly operations: Operations
@@ -130,7 +132,7 @@ export class Holders {
         const holdings = await sources.holdings(peer, cids, { signal })
         for (const [i, operation] of batch.entries()) {
           const holding = holdings[i] ?? 'none'
-          if (holding !== 'none' && this.#isOpen(operation)) this.#found(operation, holding, peer)
+          if (holding !== 'none' && this.#isFetched(operation)) this.#found(operation, holding, peer)
         }
         // Only now, so that the pins of one reply can be fetched together.
         this.#deps.operations.wake()
@@ -150,10 +152,16 @@ export class Holders {
     return this.#deps.operations.isCurrent(operation) && needsHolder(operation)
   }
 
+  /** Whether the pin is open, or has a holder with which another could share the download. */
+  #isFetched(operation: Operation): boolean {
+    const hasHolder = operation.findings.holder !== undefined && !hasFailed(operation.state)
+    return this.#deps.operations.isCurrent(operation) && (hasHolder || needsHolder(operation))
+  }
+
   #found(operation: Operation, holding: 'root' | 'pin', holder: PeerId): void {
     const { operations, sources } = this.#deps
     const run = runOf(operation)
-    const isKnown = holding === 'root' && operation.findings.holder !== undefined
+    const isKnown = !needsHolder(operation) || (holding === 'root' && operation.findings.holder !== undefined)
     operations.dispatch(operation, { type: 'found', holding, holder })
     if (isKnown || run === undefined || run.isOffline) return
     // Kubo does not ask a newly connected node for content that it is already searching for, so restart the attempt.
@@ -170,12 +178,12 @@ export class Holders {
     const batch: Operation[] = []
     // The iteration also reaches the accounts that it puts back at the end.
     for (const [account, own] of waiting) {
-      if (batch.length === HOLDINGS_MAX) break
+      if (batch.length === ASKED_AT_ONCE) break
       const [rank = 0, operation] = (own.taken % 2 === 0 ? own.pins.back() : own.pins.front()) ?? []
       own.pins.eraseElementByKey(rank)
       waiting.delete(account)
       if (own.pins.size() > 0) waiting.set(account, own)
-      if (operation === undefined || !this.#isOpen(operation)) continue
+      if (operation === undefined || !this.#isFetched(operation)) continue
       batch.push(operation)
       own.taken++
     }

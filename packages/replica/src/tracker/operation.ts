@@ -83,6 +83,8 @@ export interface Findings {
   readonly isSingle?: boolean
   /** The member that has reported having the content. */
   readonly holder?: PeerId
+  /** The members that have reported the whole pin after it. */
+  readonly otherHolders?: readonly PeerId[]
 }
 export const NO_FINDINGS: Findings = { isMissing: false, isDeferred: false, hasStalledAtMember: false }
 
@@ -182,6 +184,9 @@ export function shapeOf({ maxDepth, pinUpdate, origins }: Pin, needsRoot: boolea
 
 /** Whether a batched request can carry the options of the pin. */
 export const isPlain = (target: Target): boolean => target.kind === 'pin' && isSameShape(target.shape, PLAIN_SHAPE)
+
+export const holdersOf = ({ findings: { holder, otherHolders = [] } }: Operation): readonly PeerId[] =>
+  holder === undefined ? [] : [holder, ...otherHolders]
 
 /** Whether the pin may be fetched together with others: a member holds it, and nothing has gone wrong with it. */
 export const mayFetchTogether = ({ target, route, findings, isDamaged, fault }: Operation): boolean =>

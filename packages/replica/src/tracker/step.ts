@@ -5,6 +5,7 @@ import {
   type Failure,
   type Findings,
   hasFailed,
+  holdersOf,
   isPlain,
   isSameShape,
   NO_FINDINGS,
@@ -140,6 +141,11 @@ export const needsHolder = ({ state, route, findings, attempts }: Operation): bo
 
 function found(operation: Operation, { holding, holder }: Extract<TrackerEvent, { type: 'found' }>): Step {
   const { route, state, findings: before } = operation
+  if (!needsHolder(operation)) {
+    const otherHolders = [...(before.otherHolders ?? []), holder]
+    const isNew = holding === 'pin' && !holdersOf(operation).includes(holder)
+    return isNew ? { changes: { findings: { ...before, otherHolders } }, move: 'stay' } : STAY
+  }
   const findings: Findings = { ...before, holder: holding === 'pin' ? holder : (before.holder ?? holder) }
   const isUseful = holding === 'pin' || (route === 'search' && !before.hasStalledAtMember)
   if (!isUseful) return { changes: { findings }, move: 'stay' }

@@ -55,6 +55,11 @@ export class Site {
   /** The sizes that the other member knows. */
   readonly sizes = new Map<CidText, number>()
   readonly fetchedTogether: (readonly CidText[])[] = []
+  /** Resolves when the blocks of a batch have arrived. */
+  arrival = async (): Promise<void> => {}
+  /** For each pin's latest download, or under `undefined` a batch's, the members that it may pull from. */
+  readonly holders = new Map<CidText | undefined, () => readonly string[]>()
+  /** Those whose names begin with `member` hold content. */
   members = ['member']
   /** The members that were asked which content they hold. */
   readonly asked = new Set<string>()
@@ -149,9 +154,14 @@ export class Site {
       sizes: async (_, cids) => cids.map((cid) => this.sizes.get(cid)),
       fetchDags: async (cids) => {
         this.fetchedTogether.push(cids)
+        await this.arrival()
         if (!cids.every((cid) => this.ipfs.fetchable.has(cid))) return undefined
         for (const cid of cids) this.ipfs.stuck.delete(cid)
         return new DisposableStack()
+      },
+      forPinning: (pin, holders) => {
+        this.holders.set(pin?.cid, holders)
+        return { pull: async () => [], allow: () => 0, [Symbol.dispose]() {} }
       },
       copiesOf: () =>
         async function* () {
@@ -163,7 +173,7 @@ export class Site {
         if (this.isMemberDown) throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
         await this.reply()
         this.asked.add(peer)
-        return cids.map((cid) => (peer === 'member' && this.held.get(cid)) || 'none')
+        return cids.map((cid) => (peer.startsWith('member') && this.held.get(cid)) || 'none')
       },
       connect: async (peer) => {
         await this.dial(peer)

@@ -1,3 +1,4 @@
+import { pause } from '@cluster/runtime'
 import { expect, it, onTestFinished } from 'vitest'
 import { Site } from '../support/site.ts'
 
@@ -34,6 +35,22 @@ it('fetches a pin alone if it is large, or its size is unknown', async () => {
   const { site, cids, pinAll } = await joinWith(100, (i) => (i === 50 ? 1e9 : i === 51 ? undefined : 10_000))
   expect(await pinAll()).toEqual([])
   expect(site.ipfs.fetches.slice(20)).toEqual(cids.slice(50, 52))
+})
+
+it('fetches a large pin while the small ones of its batch are on their way', async () => {
+  const { site, cids, pinAll } = await joinWith(100, (i) => (i === 20 || i === 50 ? 1e9 : 10_000))
+  site.arrival = () => pause(site.clock, 4_000)
+  expect(await pinAll()).toHaveLength(78)
+  expect(site.ipfs.fetches.slice(20)).toEqual([cids[20], cids[50]])
+  await site.pass(4_000, 500)
+  expect(await site.deviations()).toEqual(new Map())
+})
+
+it('offers a download all members that have reported the pin', async () => {
+  const { site, cids, pinAll } = await joinWith(100, (i) => (i === 50 ? 1e9 : 10_000))
+  site.members = ['member', 'empty', 'hung', 'member 2']
+  await pinAll()
+  for (const pin of [cids[0], cids[50], undefined]) expect(site.holders.get(pin)?.()).toEqual(['member', 'member 2'])
 })
 
 it('fetches each pin alone after their batch has failed', async () => {

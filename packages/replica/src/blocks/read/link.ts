@@ -48,6 +48,8 @@ export class Link {
   #repliedAt = Number.NEGATIVE_INFINITY
   /** How long the last reply took. */
   #latencyMs = 0
+  /** The same for each byte that was in flight when that read started. */
+  #msPerByte = 0
 
   constructor(clock: Clock, range: Window) {
     this.#clock = clock
@@ -58,6 +60,11 @@ export class Link {
   /** The time since the last reply. */
   get silentMs(): number {
     return this.#clock.monotonic() - this.#repliedAt
+  }
+
+  /** About how long a chunk would take now, behind the earlier reads. An unknown source counts as fast, and so is tried. */
+  get expectedMs(): number {
+    return (this.#bytes + (this.#waiting.size + 1) * CHUNK_BYTES) * Math.max(this.#msPerByte, 1 / this.#range.max)
   }
 
   /** Whether to ask another source too, for a read that its caller waits for. It gets at least `minMs`, and longer on a link that is known to be slow. */
@@ -79,6 +86,7 @@ export class Link {
     signal?.throwIfAborted()
     const bytes = this.#waiting.size === 0 && this.#fits(request) ? this.#take(request) : await this.#wait(request)
     const startedAt = this.#clock.monotonic()
+    const inFlight = this.#bytes
     request.startedAt = startedAt
     using deadline = new Deadline(this.#clock, timeoutMs, { signal, expired: () => timedOutAfter(timeoutMs) })
     this.#running.add(deadline)
@@ -87,6 +95,7 @@ export class Link {
       const size = typeof run === 'string' ? 0 : run.reduce((sum, data) => sum + (data?.length ?? 0), 0)
       // Whole blocks may fill only half of the limit. A read that has returned less says little about the link.
       this.#replied(deadline, startedAt, Math.min(bytes, Math.max(2 * size, CALL_BYTES_MIN)))
+      this.#msPerByte = this.#latencyMs / inFlight
       return run
     } finally {
       if (deadline.hasPassed) this.#window = this.#range.min

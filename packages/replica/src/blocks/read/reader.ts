@@ -113,6 +113,8 @@ interface Session {
   readonly hint: Hint
   /** For `pinning`: the members that have reported the content. */
   readonly holders?: () => readonly PeerId[]
+  /** The peers that have lacked a block, or that another had to stand in for. They get no more share of a pin's runs. */
+  readonly passedOver: Set<PeerId>
   /** The peers that are not asked. */
   readonly skipped: Pick<ExpiringSet, 'has' | 'add'>
   /** The number of blocks for which IPFS is asked first. */
@@ -193,7 +195,7 @@ export class BlockReader {
     if (pin !== undefined) this.#hints.set(pin.cid, hint)
     // A repair has no other source, so each attempt tries every peer again.
     const skipped = reach === 'others' ? new Set<PeerId>() : this.#refusing
-    return { reach, pin, hint, skipped, networkBlocks: 0, hasGivenUp: false, silent: new Set() }
+    return { reach, pin, hint, skipped, passedOver: new Set(), networkBlocks: 0, hasGivenUp: false, silent: new Set() }
   }
 
   async #pull(session: Session, cids: readonly CidText[], bytesMax: number, demand: Demand): Promise<BlockRun> {
@@ -308,6 +310,7 @@ export class BlockReader {
         this.#refusing.delete(peer)
         const missed = peer === self ? cids[run.indexOf(undefined)] : undefined
         if (missed !== undefined) this.#onLocalMiss({ cid: missed, pin: pin?.cid })
+        if (run.includes(undefined)) session.passedOver.add(peer)
         if (!isFound(run)) return void lacking.push(peer)
         hint.peer = peer
         // However long it took, no other peer was faster.
@@ -331,6 +334,7 @@ export class BlockReader {
     const asked = peers.filter((peer) => !skipped.has(peer) && !silent.has(peer))
     const run = await firstResult(asked, { clock, call, isOverdue, signal: demand.signal })
     demand.signal?.throwIfAborted()
+    for (const peer of [...requests.keys()].slice(0, -1)) session.passedOver.add(peer)
     if (run !== undefined) return run
     const holders = peers.filter((peer) => this.#mayHold(session, peer))
     const unanswered = holders.filter((peer) => !lacking.includes(peer))
@@ -340,9 +344,11 @@ export class BlockReader {
   /** The likeliest peers first. A meta pin has no allocations, so any member may hold a block of sharded content. */
   #candidates(session: Session, cids: readonly CidText[]): readonly PeerId[] {
     const { self, members, isConnected, policy } = this.#deps
-    const { reach, pin, hint, holders } = session
+    const { reach, pin, hint, holders, passedOver } = session
     if (reach === 'local') return [self]
+    const sharing = holders?.().filter((peer) => !passedOver.has(peer)) ?? []
     const all = new Set([
+      ...sharing.sort((a, b) => this.#linkTo(a).expectedMs - this.#linkTo(b).expectedMs),
       ...(pin !== undefined && pinnedHere(pin, self) ? [self] : []),
       ...(hint.peer === undefined ? [] : [hint.peer]),
       ...(holders?.() ?? []),
