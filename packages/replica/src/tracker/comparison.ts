@@ -117,7 +117,7 @@ export class Comparison {
         if ((verify || isDamaged) && operations.has(cid)) continue
         if (isDamaged && pin !== undefined) operations.repair(pin, { isKnown: true })
         else if (pin !== undefined && pinnedHere(pin, self) && pinnedSince.has(cid)) continue
-        else operations.want(cid, pin, { isBulk: true })
+        else if (pin === undefined || !operations.isPinning(pin)) operations.want(cid, pin, { isBulk: true })
         operations.wake()
         yield difference
       }

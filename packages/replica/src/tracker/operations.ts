@@ -19,7 +19,7 @@ import { Overflow } from './overflow.ts'
 import { OperationQueue } from './queue.ts'
 import { Retries } from './retries.ts'
 import { type Outcome, progressAfter, type Run } from './run.ts'
-import { type Step, step, type TrackerEvent } from './step.ts'
+import { isSameWork, type Step, step, type TrackerEvent } from './step.ts'
 
 const LOST_MAX = 10_000
 const QUEUE_FULL: Failure = {
@@ -84,6 +84,14 @@ export class Operations extends EventEmitter<Events> {
 
   has(cid: CidText): boolean {
     return this.get(cid) !== undefined
+  }
+
+  /** Whether this very pin is queued or running. `want` would take it for a new request, and start it over. */
+  isPinning(pin: Pin): boolean {
+    const operation = this.get(pin.cid)
+    if (operation?.target.kind !== 'pin' || hasFailed(operation.state)) return false
+    const target = this.#targetOf(pin.cid, pin, true)
+    return target.createdAt === operation.target.createdAt && isSameWork(operation.target, target)
   }
 
   /** Whether an operation is still pending, and not a copy. */

@@ -75,7 +75,7 @@ export function step(operation: Operation, event: TrackerEvent): Step {
 const DAMAGED = { route: 'member', isDamaged: true } as const
 const missing = ({ findings }: Operation) => ({ route: 'search', findings: { ...findings, isMissing: true } }) as const
 
-const isSameWork = (a: Target, b: Target): boolean =>
+export const isSameWork = (a: Target, b: Target): boolean =>
   a.kind === 'pin' && b.kind === 'pin' ? isSameShape(a.shape, b.shape) : a.kind === b.kind
 const allocationsOf = (target: Target): string => (target.kind === 'pin' ? target.allocations.join() : '')
 
@@ -176,7 +176,9 @@ function ended(operation: Operation, run: Pick<Run, 'stalled' | 'isOffline'>, ou
       return { changes: { attempts, ...DAMAGED, fault: fault ?? 'failed' }, move: 'reroute' }
     case 'aborted': {
       if (run.isOffline) return { changes: { attempts }, move: 'queue' }
-      if (!hasStalled) return { changes: { attempts, route: restartRoute(operation) }, move: 'queue' }
+      const keepsHolder = route === 'member' && before.holder !== undefined
+      if (!hasStalled)
+        return { changes: { attempts, route: keepsHolder ? route : restartRoute(operation) }, move: 'queue' }
       // A pin with the route `check` has just been pinned again by a user, and is not deferred.
       const isDeferred = before.isDeferred || route !== 'check'
       return { changes: { findings: { ...findings, isDeferred }, route: restartRoute(operation) }, move: 'queue' }

@@ -1,3 +1,4 @@
+import { pinOf } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { expect, it, onTestFinished } from 'vitest'
 import { Site } from '../support/site.ts'
@@ -58,4 +59,29 @@ it('fetches each pin alone after their batch has failed', async () => {
   site.ipfs.fetchable.delete(cids[50] ?? '')
   expect(await pinAll()).toEqual([cids[50]])
   expect(site.fetchedTogether).toHaveLength(1)
+})
+
+it('fetches a batch again without asking the members, after IPFS has connected to one', async () => {
+  const { site, pinAll } = await joinWith(100, () => 10_000)
+  site.arrival = () => pause(site.clock, 2_500)
+  await pinAll()
+  site.isMemberDown = true
+  site.arrival = async () => {}
+  site.ipfs.fetchable.clear()
+  site.tracker.restartSearches()
+  await site.pass(1_000, 50)
+  expect(site.fetchedTogether.map(({ length }) => length)).toEqual([80, 80])
+})
+
+it.each([
+  ['lets a download go on', 1n, 1],
+  ['restarts a download whose pin is newer', 2n, 2],
+])('a comparison with the pinset %s', async (_, seconds, attempts) => {
+  const { site } = await joinWith(0, () => undefined)
+  const pin = { ...pinOf(site.nowhere('slow')), timestamp: 10n ** 9n }
+  site.state.pin(pin)
+  await site.pass(500, 50)
+  site.state.replace([{ ...pin, timestamp: seconds * 10n ** 9n }])
+  await site.pass(500, 50)
+  expect(site.ipfs.fetches).toHaveLength(attempts)
 })
