@@ -103,6 +103,20 @@ describe('a reader', () => {
     expect(indexes((await feed.read({ since: 50 }).next()).value ?? [])).toBe('replaced 101')
   })
 
+  test('cannot resume far back in a first sync, but can in what follows', async () => {
+    let isFilling = true
+    const { state, feed } = enter({ isFilling: () => isFilling })
+    const first = async (since: number) => indexes((await feed.read({ since }).next()).value?.slice(0, 1) ?? [])
+    for (let n = 1; n <= 2_000; n++) state.pin(pinOf(cidOf(n)))
+    isFilling = false
+    for (let n = 1; n <= 2_000; n++) state.unpin(cidOf(n))
+    expect([await first(0), await first(1_500), await first(2_000)]).toEqual([
+      'replaced 4000',
+      'pin 1501',
+      'unpin 2001',
+    ])
+  })
+
   test('stops when it is aborted or the peer stops', async () => {
     const { feed } = enter()
     const [first, second] = [follow(feed), follow(feed)]

@@ -5,12 +5,15 @@ export interface ChangeFeedDeps {
   readonly state: Pick<PinStore, 'onChange' | 'appliedIndex'>
   /** Resolves when the local pinset has applied everything that was committed before the call. */
   readonly catchUp?: (options: AbortOptions) => Promise<void>
+  /** Whether the pinset is being filled for the first time. Few changes are retained then, since it cannot be listed yet. */
+  readonly isFilling?: () => boolean
   /** Limits on the retained changes: their number, and their total size in characters. */
   readonly changesMax?: number
   readonly sizeMax?: number
 }
 
 const CHANGES_MAX = 32_768
+const FILLING_CHANGES_MAX = 1_024
 const SIZE_MAX = 16 << 20
 /**
  * A fixed overhead per change. For the size limit, each retained change counts as this value plus the length of its
@@ -27,7 +30,7 @@ const BATCH = 256
 export class ChangeFeed {
   readonly #state: ChangeFeedDeps['state']
   readonly #catchUp: ChangeFeedDeps['catchUp']
-  readonly #changesMax: number
+  readonly #changesMax: () => number
   readonly #sizeMax: number
   readonly #unsubscribe: () => void
   #changes: StateChange[] = []
@@ -42,10 +45,10 @@ export class ChangeFeed {
   readonly #waiting = new Set<() => void>()
   #isStopped = false
 
-  constructor({ state, catchUp, changesMax = CHANGES_MAX, sizeMax = SIZE_MAX }: ChangeFeedDeps) {
+  constructor({ state, catchUp, isFilling, changesMax = CHANGES_MAX, sizeMax = SIZE_MAX }: ChangeFeedDeps) {
     this.#state = state
     this.#catchUp = catchUp
-    this.#changesMax = changesMax
+    this.#changesMax = () => (isFilling?.() ? Math.min(changesMax, FILLING_CHANGES_MAX) : changesMax)
     this.#sizeMax = sizeMax
     this.#forgotten = state.appliedIndex()
     this.#unsubscribe = state.onChange((changes) => this.#add(changes))
@@ -122,13 +125,14 @@ export class ChangeFeed {
       this.#changes.push(change)
       this.#size += sizeOf(change)
     }
-    if (this.#changes.length > this.#changesMax || this.#size > this.#sizeMax) this.#forget()
+    const changesMax = this.#changesMax()
+    if (this.#changes.length > changesMax || this.#size > this.#sizeMax) this.#forget(changesMax)
     this.#wake()
   }
 
   /** Drops old changes in bulk, since each removal shifts the whole array. */
-  #forget(): void {
-    let count = Math.max(0, this.#changes.length - this.#changesMax) + (this.#changesMax >> 3)
+  #forget(changesMax: number): void {
+    let count = Math.max(0, this.#changes.length - changesMax) + (changesMax >> 3)
     let size = this.#changes.slice(0, count).reduce((sum, change) => sum + sizeOf(change), 0)
     for (; this.#size - size > this.#sizeMax && count < this.#changes.length; count++) {
       const change = this.#changes[count]

@@ -85,6 +85,7 @@ export function wireCommon({ ports, config, opened }: CommonInputs): CommonParts
   const gate = new ReadGate({ membership: consensus.readiness, clock, waitMs: READ_WAIT_MS, divergence })
   const catchUp = (options: AbortOptions) =>
     consensus.readBarrier?.(options) ?? consensus.readiness.whenCaughtUp(options)
+  const policy = policyOf({ self, consensus, settings, clock })
   return {
     ...opened,
     self,
@@ -105,9 +106,9 @@ export function wireCommon({ ports, config, opened }: CommonInputs): CommonParts
     pinset,
     gatedPinset: new GatedState(pinset, gate),
     view: (options: AbortOptions) => gate.pass(options).then(() => pinset.view()),
-    changes: new ChangeFeed({ state: pinset, catchUp }),
+    changes: new ChangeFeed({ state: pinset, catchUp, isFilling: () => policy.isInFirstSync() }),
     others: () => members().filter((peer) => peer !== self),
-    policy: policyOf({ self, consensus, settings, clock }),
+    policy,
     needs: pinNeedsOf(consensus),
     failureLog: new FailureLog(logger),
     steadyClock,
