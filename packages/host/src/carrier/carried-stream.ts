@@ -13,8 +13,6 @@ const OFFSET_BYTES = 6
 const PIECE_BYTES = 256 * 1024
 /** While a socket is expected, the libp2p stream gets little at a time, since the socket's bytes have to wait for it. */
 const EARLY_PIECE_BYTES = 16 * 1024
-/** What a socket may hold beyond the buffer of the kernel. */
-const SOCKET_BUFFER_BYTES = 1024 * 1024
 /** A paused yamux stream still receives its whole window. */
 const STREAM_BUFFER_BYTES = 17 * 1024 * 1024
 /** Keeps a NAT from forgetting an idle socket, and notices if it has. */
@@ -254,7 +252,8 @@ export class CarriedStream extends AbstractStream {
     if (size === 0 || this.#stream.writeStatus !== 'writable') return 0
     if (socket === undefined)
       return this.#stream.writableNeedsDrain ? 0 : Math.min(size, this.#isSocketExpected ? EARLY_PIECE_BYTES : size)
-    if (!socket.writable || socket.writableLength >= SOCKET_BUFFER_BYTES) return 0
+    // Pings overtake what waits here, so the pace does not limit it. On a slow link, more would hide a call's progress.
+    if (!socket.writable || socket.writableLength >= PIECE_BYTES) return 0
     return Math.min(size, this.#deps.pace.roomFor(size))
   }
 
