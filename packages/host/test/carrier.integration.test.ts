@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { createServer as createTlsServer } from 'node:tls'
 import { allocateBuffer, releaseBuffer } from '@cluster/runtime/buffers'
-import { eventually, TestAuthority } from '@cluster/testkit'
+import { eventually, SlowLink, TestAuthority } from '@cluster/testkit'
 import type { Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import fc from 'fast-check'
@@ -35,13 +35,20 @@ const portOf = (peer: TestPeer): number => Number(peer.addresses()[0]?.match(/\/
 type Middlebox = (socket: Socket, forward: () => Socket) => void
 
 /** Two peers. The dialer does not listen, as behind a NAT, and reaches the listener through `middlebox`. */
-async function pair(config: Partial<HostConfig> = {}, middlebox: Middlebox = (_, forward) => forward()) {
+async function pair(config: Partial<HostConfig> = {}, middlebox: Middlebox = (_, forward) => forward(), delayMs = 0) {
   const [dialer, listener] = [await startPeer({ ...config, listen: [] }), await startPeer(config)]
   onTestFinished(async () => void (await Promise.all([dialer, listener].map((peer) => peer[Symbol.asyncDispose]()))))
+  const link = delayMs > 0 ? await SlowLink.to(portOf(listener), { delayMs }) : undefined
+  onTestFinished(() => link?.[Symbol.asyncDispose]())
   const sockets: Socket[] = []
   const proxy = createServer({ allowHalfOpen: true, noDelay: true }, (near) => {
     const forward = () => {
-      const far = connect({ port: portOf(listener), host: '127.0.0.1', allowHalfOpen: true, noDelay: true })
+      const far = connect({
+        port: link?.port ?? portOf(listener),
+        host: '127.0.0.1',
+        allowHalfOpen: true,
+        noDelay: true,
+      })
       far.on('error', () => near.destroy()).pipe(near)
       return near.on('close', () => far.destroy()).pipe(far)
     }
@@ -194,7 +201,7 @@ describe('a carried stream', () => {
 
   it('gets no socket beyond the limit of its connection', async () => {
     const { open, tls } = await pair()
-    for (let n = 0; n < 34; n++) await transfer(...(await open()), 10)
+    for (let n = 0; n < 34; n++) await transfer(...(await open()), 100_000)
     await eventually(() => expect(tls()).toHaveLength(32))
   })
 })
@@ -229,6 +236,19 @@ describe('a stream stays on libp2p', () => {
     expect(JSON.stringify(dialer.logger)).not.toContain(NO_TLS)
   })
 
+  it.each([
+    ['while it has carried little', 0, 1_000, MIB],
+    ['for longer between distant peers', 20, 2 * MIB, 16 * MIB],
+  ])('%s', async (_, delayMs, little, much) => {
+    const { open, tls, untilCarried } = await pair({}, undefined, delayMs)
+    const [near, far] = await open()
+    await transfer(far, near, little)
+    await transfer(near, far, little)
+    expect(tls()).toEqual([])
+    await transfer(far, near, much)
+    await untilCarried([near, far])
+  })
+
   it('over WebSocket, and if either end does not allow a socket', async () => {
     const webSocket = await pair({ listen: ['/ip4/127.0.0.1/tcp/0/ws'] })
     await transfer(...(await webSocket.open()), MIB)
@@ -242,7 +262,7 @@ describe('a stream stays on libp2p', () => {
 describe('a peer that waits for a socket', () => {
   it('treats a handshake with another ticket like any stranger, and still lets members connect', async () => {
     const { listener, open, tls } = await pair({}, () => {})
-    await open()
+    await transfer(...(await open()), MIB)
     await eventually(() => tls().length === 1)
     const stranger = createServer((socket) => {
       const far = socket.pipe(connect(portOf(listener), '127.0.0.1')).on('error', () => {})

@@ -11,8 +11,6 @@ import type { SharedPace } from '../yamux/index.ts'
 /** Each direction of a socket starts with the number of bytes that were sent on the libp2p stream before. */
 const OFFSET_BYTES = 6
 const PIECE_BYTES = 256 * 1024
-/** While a socket is expected, the libp2p stream gets little at a time, since the socket's bytes have to wait for it. */
-const EARLY_PIECE_BYTES = 16 * 1024
 /** A paused yamux stream still receives its whole window. */
 const STREAM_BUFFER_BYTES = 17 * 1024 * 1024
 /** Keeps a NAT from forgetting an idle socket, and notices if it has. */
@@ -23,6 +21,8 @@ const NEWS_MS = 2_000
 export interface SocketSource {
   /** How many bytes precede the remote end's data on the stream. */
   readonly ticketBytes: number
+  /** Whether to call `open` for a stream that has had so many bytes to carry. */
+  isDue(bytes: number): boolean
   /** Returns the authenticated socket, or undefined if there will be none. */
   open(ticket: Buffer, signal: AbortSignal): Promise<Socket | undefined>
   /** Called if the socket could not be opened, or was lost, although the stream goes on. */
@@ -49,7 +49,7 @@ export class CarriedStream extends AbstractStream {
   readonly #deps: CarriedStreamDeps
   readonly #stream: Stream
   readonly #setup = new AbortController()
-  #isSocketExpected = true
+  #hasTried = false
   #socket: Socket | undefined
   #lossTimer: Timer | undefined
 
@@ -69,7 +69,7 @@ export class CarriedStream extends AbstractStream {
   #isDispatchDue = false
 
   constructor(deps: CarriedStreamDeps) {
-    const { stream, source, pace } = deps
+    const { stream, pace } = deps
     super({ id: stream.id, protocol: stream.protocol, direction: stream.direction, log: stream.log })
     this.#deps = deps
     this.#stream = stream
@@ -91,7 +91,7 @@ export class CarriedStream extends AbstractStream {
       this.#returnLoans(Number.POSITIVE_INFINITY)
     })
     if (stream.remoteWriteStatus === 'closed') this.#streamEnded()
-    if (source.ticketBytes === 0) void this.#open()
+    this.#openIfDue()
   }
 
   override send(data: Bytes): boolean {
@@ -138,16 +138,22 @@ export class CarriedStream extends AbstractStream {
     else if (this.#stream.readStatus === 'paused') this.#stream.resume()
   }
 
+  #openIfDue(): void {
+    const { source } = this.#deps
+    if (this.#hasTried || this.#setup.signal.aborted || this.#ticket.length < source.ticketBytes) return
+    this.#hasTried = source.isDue(this.#streamBytes + this.#sentBytes + this.writeBuffer.byteLength)
+    if (this.#hasTried) void this.#open()
+  }
+
   async #open(): Promise<void> {
     const { signal } = this.#setup
     try {
       const socket = await this.#deps.source.open(this.#ticket, signal)
       if (signal.aborted) socket?.destroy()
-      else if (socket !== undefined) return this.#attach(socket)
+      else if (socket !== undefined) this.#attach(socket)
     } catch (err) {
       if (!signal.aborted) this.#lost(err)
     }
-    this.#isSocketExpected = false
   }
 
   #attach(socket: Socket): void {
@@ -179,7 +185,6 @@ export class CarriedStream extends AbstractStream {
     if (!isUsed) {
       this.#socket?.destroy()
       this.#socket = undefined
-      this.#isSocketExpected = false
     }
     this.#advance()
     this.#lossTimer?.cancel()
@@ -228,6 +233,7 @@ export class CarriedStream extends AbstractStream {
       // libp2p does not tell when the bytes have left its queues, so it gets a copy.
       this.#stream.send(Buffer.concat(parts))
       written()
+      this.#openIfDue()
     } catch (err) {
       this.abort(asError(err))
     }
@@ -250,8 +256,7 @@ export class CarriedStream extends AbstractStream {
     const socket = this.#output
     const size = Math.min(this.writeBuffer.byteLength, PIECE_BYTES)
     if (size === 0 || this.#stream.writeStatus !== 'writable') return 0
-    if (socket === undefined)
-      return this.#stream.writableNeedsDrain ? 0 : Math.min(size, this.#isSocketExpected ? EARLY_PIECE_BYTES : size)
+    if (socket === undefined) return this.#stream.writableNeedsDrain ? 0 : size
     // Pings overtake what waits here, so the pace does not limit it. On a slow link, more would hide a call's progress.
     if (!socket.writable || socket.writableLength >= PIECE_BYTES) return 0
     return Math.min(size, this.#deps.pace.roomFor(size))
@@ -263,11 +268,9 @@ export class CarriedStream extends AbstractStream {
 
   #fromStream(data: Bytes): void {
     const missing = Math.min(data.byteLength, this.#deps.source.ticketBytes - this.#ticket.length)
-    if (missing > 0) {
-      this.#ticket = Buffer.concat([this.#ticket, data.subarray(0, missing)])
-      if (this.#ticket.length === this.#deps.source.ticketBytes) void this.#open()
-    }
+    if (missing > 0) this.#ticket = Buffer.concat([this.#ticket, data.subarray(0, missing)])
     this.#streamBytes += data.byteLength - missing
+    this.#openIfDue()
     if (this.#streamBytes <= (this.#offset ?? this.#streamBytes))
       this.onData(missing === 0 ? data : data.subarray(missing))
     this.#advance()

@@ -6,13 +6,18 @@ import type { Connection, ConnectionProtector, Stream } from '@libp2p/interface'
 import { isTcp } from '../addresses.ts'
 import type { BandwidthCounter } from '../bandwidth.ts'
 import { assertConnection } from '../batched-connection.ts'
-import type { Paces } from '../yamux/index.ts'
+import type { Paces, SharedPace } from '../yamux/index.ts'
 import { CarriedStream, type SocketSource } from './carried-stream.ts'
 import { acceptTls, dialTls, idOf, socketOf, TICKET_BYTES, takeSocket } from './tls.ts'
 
 /** Further streams stay on their libp2p connection. */
 const SOCKETS_PER_CONNECTION_MAX = 32
 const SOCKETS_MAX = 256
+/** A stream with fewer bytes needs no socket. */
+const NEAR_BYTES = 8 * 1024
+/** Between distant peers, the slow start of a new socket takes longer than a short transfer over libp2p. */
+const FAR_BYTES = 16 * 2 ** 20
+const FAR_MS = 30
 const SETUP_MS = 10_000
 /** After a socket has failed, the streams of its connection get none for this long. */
 const RETRY_MS = 10 * 60_000
@@ -53,7 +58,7 @@ export class Carrier {
     if (connection === undefined || pace === undefined) throw new Error('the stream has closed')
     const isWanted = isAllowed && this.#reserve(stream, connection)
     const source: SocketSource = {
-      ...(connection.direction === 'inbound' ? this.#listen(stream, isWanted) : this.#dial(connection, isWanted)),
+      ...(connection.direction === 'inbound' ? this.#listen(stream, isWanted) : this.#dial(connection, pace, isWanted)),
       onFailure: (err) => this.#failed(connection, err),
     }
     return new CarriedStream({ stream, source, pace, count: bandwidth?.counterOf(stream.protocol), clock })
@@ -96,25 +101,26 @@ export class Carrier {
     stream.send(ticket)
     return {
       ticketBytes: 0,
+      isDue: () => isWanted,
       open: async (_, signal) => {
-        if (!isWanted) return undefined
-        using deadline = this.#deadline(signal)
         const arrived = new Promise<Socket>((resolve) => this.#awaited.set(idOf(ticket), resolve))
-        deadline.signal.addEventListener('abort', () => this.#awaited.delete(idOf(ticket)))
-        // A ticket that stays unused is no failure, since the other peer may have no room for a socket.
-        const socket = await unlessAborted(arrived, deadline.signal).catch(() => undefined)
-        return socket && (await acceptTls(socket, ticket, deadline.signal))
+        signal.addEventListener('abort', () => this.#awaited.delete(idOf(ticket)))
+        const socket = await unlessAborted(arrived, signal)
+        using deadline = this.#deadline(signal)
+        return await acceptTls(socket, ticket, deadline.signal)
       },
     }
   }
 
-  #dial({ remoteAddr }: Connection, isWanted: boolean): Omit<SocketSource, 'onFailure'> {
+  #dial(connection: Connection, pace: SharedPace, isWanted: boolean): Omit<SocketSource, 'onFailure'> {
     return {
       ticketBytes: TICKET_BYTES,
+      // If the peers were near once, TCP still goes by that round trip on their connection, and a new socket is faster.
+      isDue: (bytes) => bytes >= (pace.shortestEver() < FAR_MS ? NEAR_BYTES : FAR_BYTES),
       open: async (ticket, signal) => {
-        if (!isWanted || ticket.equals(NO_TICKET)) return undefined
+        if (!isWanted || ticket.equals(NO_TICKET) || this.#hasFailed(connection)) return undefined
         using deadline = this.#deadline(signal)
-        return await dialTls(remoteAddr, ticket, deadline.signal)
+        return await dialTls(connection.remoteAddr, ticket, deadline.signal)
       },
     }
   }

@@ -34,6 +34,8 @@ export interface SharedPace {
   roomFor(size: number): number
   sent(bytes: number): void
   received(bytes: number): void
+  /** The shortest round trip that the connection has ever had, in milliseconds. */
+  shortestEver(): number
   /** Calls `send`, in turn with other senders, whenever there may be room, until it returns false. Returns what ends that. */
   takeTurns(send: () => boolean): () => void
 }
@@ -122,6 +124,7 @@ class ShapedConnection extends AbstractMessageStream {
       roomFor: (size) => this.#pace.roomFor(id, size),
       sent: (bytes) => this.#pace.sent(id, bytes),
       received: (bytes) => this.#pace.received(bytes),
+      shortestEver: () => this.#pace.shortestEver,
       takeTurns: (send) => {
         this.#senders.add(send)
         return () => void this.#senders.delete(send)

@@ -116,6 +116,8 @@ export class Pace {
   #slowMs = 0
   /** The base delay: the shortest round-trip time on the current route, in milliseconds. */
   shortest = Number.POSITIVE_INFINITY
+  /** The same on any route. */
+  shortestEver = Number.POSITIVE_INFINITY
 
   constructor(deps: PaceDeps) {
     this.#deps = deps
@@ -200,6 +202,7 @@ export class Pace {
     // idle link.
     const before = this.#deps.latestRoundTrip()
     if (before >= 0) this.shortest = Math.min(this.shortest, before)
+    this.shortestEver = Math.min(this.shortestEver, this.shortest)
     const rtt = await this.#deps.ping()
     if (rtt <= this.shortest + JITTER_MS) this.#confirmedAt = performance.now()
     const wasEmpty = inFlight + this.#received - received <= 2 * SHORT_BYTES
