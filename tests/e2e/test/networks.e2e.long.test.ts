@@ -49,6 +49,22 @@ describe('peers with slow links', () => {
     )
   })
 
+  row('keep their leader during a long transfer, even if TCP would fill a queue of ten seconds', obstacle, async () => {
+    await using cluster = await LabCluster.create()
+    const peers = await Promise.all([1, 2, 3].map((n) => cluster.addPeer(`10.0.0.${n}/24`)))
+    for (const { host } of peers) {
+      await host.namespace.run(...'tc qdisc replace dev eth0 root tbf rate 2mbit burst 16k latency 10s'.split(' '))
+      await host.namespace.run('sysctl', 'net.ipv4.tcp_congestion_control=reno')
+    }
+    const [first, ...others] = peers
+    if (!first) throw new Error('three peers')
+    await joinThrough(first, others)
+    await seeEachOther(peers)
+    await withoutElection(peers, async () =>
+      pinnedEverywhere(first, await addText(first, 'large', randomText(2_500_000)), peers, 90_000),
+    )
+  })
+
   row('transfer existing content to a peer that joins later', obstacle, async () => {
     await using cluster = await LabCluster.create()
     const peers = await Promise.all([1, 2].map((n) => cluster.addPeer(`10.0.0.${n}/24`)))
