@@ -1,5 +1,6 @@
 import type { CidText } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
+import { keepable } from '@cluster/runtime/buffers'
 import { lru } from '@cluster/runtime/lru'
 import { type Demand, Priority } from '@cluster/runtime/read-budget'
 
@@ -61,8 +62,8 @@ export class BlockCache {
 
   #put(cid: CidText, data: Uint8Array): Uint8Array {
     if (data.length > SMALL_BYTES_MAX) return data
-    // A copy, which keeps no larger buffer in memory, and which the owner of a run cannot free.
-    this.#blocks.set(cid, new Uint8Array(data))
+    // An entry must neither keep a larger buffer in memory, nor be freed with a run in which it is returned.
+    this.#blocks.set(cid, data.buffer.byteLength > data.length + ENTRY_BYTES ? new Uint8Array(data) : keepable(data))
     return data
   }
 }
