@@ -31,6 +31,7 @@ export { type BlockGetter, type OrderedWalk, walkInOrder } from './ordered-walk.
 export { type DialOrigin, dialOrigins } from './origins.ts'
 export { plainPath, rootOf } from './path.ts'
 export { readBack } from './read-back.ts'
+export { runByReading } from './runs.ts'
 export { unixFsOf } from './unixfs.ts'
 export { type Walk, walkDag } from './walk.ts'
 export { writeErrorOf } from './write-error.ts'

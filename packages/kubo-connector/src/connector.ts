@@ -1,8 +1,18 @@
-import { configValue, dialOrigins, isIntact, plainPath, readBack, resolveName, rootOf } from '@cluster/connector-kit'
+import {
+  configValue,
+  dialOrigins,
+  isIntact,
+  plainPath,
+  readBack,
+  resolveName,
+  rootOf,
+  runByReading,
+} from '@cluster/connector-kit'
 import {
   type AbortOptions,
   type Block,
   type BlockPutOptions,
+  type BlockRun,
   type CidText,
   type Clock,
   ClusterError,
@@ -58,6 +68,8 @@ const LOCAL_TIMEOUT_MS = 2_000
 const PARALLEL_DIALS = 8
 /** Kubo may be restarted with another datastore. */
 const LOCATION_TTL_MS = 60_000
+/** A caller with less room wants a single block. If that is small, Kubo sends it as fast as it confirms a file. */
+const FILE_RUN_BYTES_MIN = 256 << 10
 
 const identity = z.object({ ID: z.string(), Addresses: z.array(z.string()).nullish() })
 const UINT64_MAX = 2n ** 64n - 1n
@@ -555,6 +567,22 @@ export class KuboConnector implements IpfsConnector {
     return data
   }
 
+  async blockGetRun(
+    cids: readonly CidText[],
+    { bytesMax, signal }: { readonly bytesMax: number } & AbortOptions,
+  ): Promise<BlockRun> {
+    // The peer's regular calls of `freeBytes` find the location.
+    const where = bytesMax < FILE_RUN_BYTES_MIN ? undefined : this.#location?.where
+    const run = typeof where === 'object' ? await this.#disk.readFiles(where.folder, cids, bytesMax, signal) : []
+    if (run.length > 0) return run
+    const read = async (text: CidText) => {
+      const cid = parseCid(text)
+      const data = await this.#disk.read(cid, signal)
+      return typeof data !== 'string' && isIntact(cid, data) ? data : undefined
+    }
+    return await runByReading(read, this.#clock, cids, bytesMax)
+  }
+
   readBack(pin: Pick<Pin, 'cid' | 'maxDepth'>, options: ReadBackOptions = {}): Promise<ReadBack> {
     return readBack(this.#disk, pin, options)
   }
@@ -583,3 +611,7 @@ export class KuboConnector implements IpfsConnector {
     this.#onManyChanges()
   }
 }
+
+// The port reads this mark. A user's wrapper or override lacks it, and so gets bytes that are never freed.
+for (const method of ['blockPut', 'blockGetRun'] as const)
+  Object.assign(KuboConnector.prototype[method], { keepsNoBytes: true })

@@ -1,14 +1,17 @@
 import type { BlockDisk, ReadFailure } from '@cluster/connector-kit'
-import { type CidText, ClusterError } from '@cluster/interface'
+import { type BlockRun, type CidText, ClusterError, isClusterError } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
-import { base32upper } from 'multiformats/bases/base32'
 import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
+import { fileOf, readBlockFiles } from './block-files.ts'
 import { BlockSizes } from './block-sizes.ts'
 import type { Flusher } from './flusher.ts'
 import { Overwriter } from './overwrite.ts'
 import type { Release } from './release.ts'
 import type { KuboRpc } from './rpc.ts'
+
+/** So many CIDs fit into a URL of the 8 KB that reverse proxies accept. */
+const RUN_FILES_MAX = 100
 
 const reference = z.object({ Err: z.string().nullish() })
 
@@ -53,8 +56,20 @@ async function readBlock(
  * be used, because it refuses to remove a pinned block.
  */
 function howToRemove(cid: CID): string {
-  const name = base32upper.baseEncode(cid.multihash.bytes)
-  return `delete blocks/${name.slice(-3, -1)}/${name}.data in Kubo's repository (\`ipfs repo verify --drop\` deletes all corrupt blocks, in any datastore)`
+  return `delete blocks/${fileOf(cid)} in Kubo's repository (\`ipfs repo verify --drop\` deletes all corrupt blocks, in any datastore)`
+}
+
+/** Has Kubo read and decode stored blocks without sending them. Returns why it cannot, or throws that. */
+async function whyUnreadable(
+  rpc: KuboRpc,
+  cids: readonly CidText[],
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
+): Promise<string | undefined> {
+  const path = `refs?arg=${cids.join('&arg=')}&recursive=true&max-depth=0&offline=true`
+  using deadline = rpc.deadline(path, timeoutMs, signal)
+  const batches = await Array.fromAsync(rpc.objects(reference, { path, deadline, kind: 'long' }))
+  return batches.flat().find(({ Err }) => Err)?.Err ?? undefined
 }
 
 /**
@@ -68,10 +83,7 @@ export async function expectPinnableRoot(
   timeoutMs: number,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const path = `refs?arg=${cid}&recursive=true&max-depth=0&offline=true`
-  using deadline = rpc.deadline(path, timeoutMs, signal)
-  const batches = await Array.fromAsync(rpc.objects(reference, { path, deadline, kind: 'long' }))
-  const failure = batches.flat().find(({ Err }) => Err)?.Err
+  const failure = await whyUnreadable(rpc, [cid], timeoutMs, signal)
   if (!failure) return
   const why =
     `its root cannot be read (${failure}). The recursive pin is kept until a direct pin can replace it: ` +
@@ -83,6 +95,11 @@ export async function expectPinnableRoot(
 export interface KuboDisk extends BlockDisk {
   read(cid: CID, signal: AbortSignal | undefined): Promise<Uint8Array | ReadFailure>
   fetch(cid: CID, signal: AbortSignal | undefined): Promise<Uint8Array>
+  /**
+   * Reads the first few blocks, or none, from the files in `folder`. Kubo still decides which it serves: it may have a
+   * denylist, or no longer use that folder.
+   */
+  readFiles(folder: string, cids: readonly CidText[], bytesMax: number, signal?: AbortSignal): Promise<BlockRun>
   sizes(cids: readonly CidText[], signal: AbortSignal | undefined): Promise<readonly (number | undefined)[]>
 }
 
@@ -101,6 +118,17 @@ export function diskOf(rpc: KuboRpc, release: Release, flusher: Flusher, timeout
     async fetch(cid, signal) {
       await overwriter.untilReplaced(cid, signal)
       return blockGet(rpc, cid, timeoutMs, signal)
+    },
+    async readFiles(folder, cids, bytesMax, signal) {
+      const parsed = cids.slice(0, RUN_FILES_MAX).map(parseCid)
+      const run = await readBlockFiles(folder, parsed, bytesMax)
+      if (run.length === 0 || parsed.some((cid) => overwriter.isReplacing(cid))) return []
+      try {
+        return (await whyUnreadable(rpc, cids.slice(0, run.length), timeoutMs, signal)) ? [] : run
+      } catch (err) {
+        if (isClusterError(err, 'IPFS_FAILED')) return []
+        throw err
+      }
     },
     sizes: (cids, signal) => sizes.of(cids, (cid) => overwriter.isReplacing(parseCid(cid)), signal),
     howToRemove,

@@ -2,6 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { writeErrorOf } from '@cluster/connector-kit'
 import { type Clock, ClusterError, formatGoDuration, jsonLines, type Logger } from '@cluster/interface'
 import { Deadline, yieldToEventLoop } from '@cluster/runtime'
+import { allocateBuffer } from '@cluster/runtime/buffers'
 import { HttpClient } from '@cluster/runtime/http'
 import * as z from 'zod'
 import { burstsTo, type SendBurst } from './burst.ts'
@@ -310,7 +311,11 @@ async function readAll(path: string, response: KuboResponse): Promise<Uint8Array
     throw new ClusterError('IPFS_FAILED', { why: `IPFS request (${path}): response too large` })
   }
   const [only] = chunks
-  return chunks.length === 1 && only !== undefined ? only : Buffer.concat(chunks)
+  if (chunks.length === 1 && only !== undefined) return only
+  // The owner of a run of blocks can free such a buffer.
+  const bytes = allocateBuffer(size)
+  chunks.reduce((at, chunk) => at + chunk.copy(bytes, at), 0)
+  return bytes
 }
 
 /**

@@ -1,9 +1,8 @@
 /** What the absence of each optional member of `IpfsConnector` means, for every kind of node. */
 
-import { type BlockDisk, readBack } from '@cluster/connector-kit'
+import { type BlockDisk, readBack, runByReading } from '@cluster/connector-kit'
 import {
   type AbortOptions,
-  type BlockRun,
   type CidText,
   type Clock,
   ClusterError,
@@ -14,10 +13,6 @@ import { borrowBuffers } from '@cluster/runtime/buffers'
 import type { CID } from 'multiformats/cid'
 import { storedBlock } from './lookups.ts'
 import type { ConnectorPort } from './port.ts'
-
-/** Without `blockGetRun`, the number of blocks that are read at a time, and the time after which a run ends. */
-const RUN_READS = 8
-const RUN_MS = 100
 
 export const completeConnector = (
   ipfs: IpfsConnector & Partial<Pick<ConnectorPort, 'mayHaveLostBlocks'>>,
@@ -55,7 +50,9 @@ export const completeConnector = (
   resolveName: (path, options) => ipfs.resolveName?.(path, options) ?? refuse('follow', path, 'resolveName'),
   provide: (cid, options) => ipfs.provide?.(cid, options) ?? refuse('announce', cid, 'provide'),
   async blockGetRun(cids, options) {
-    const run = await (ipfs.blockGetRun?.(cids, options) ?? runByReading(ipfs, clock, cids, options))
+    const { bytesMax, ...abort } = options
+    const read = (cid: CidText) => storedBlock(ipfs, cid, abort)
+    const run = await (ipfs.blockGetRun?.(cids, options) ?? runByReading(read, clock, cids, bytesMax))
     // A user's method may wrap one of ours and keep its blocks. A loan that never ends leaves them to V8.
     if (!(ipfs.blockGetRun && 'keepsNoBytes' in ipfs.blockGetRun)) borrowBuffers(run.filter((data) => !!data))
     return run
@@ -85,26 +82,6 @@ export const completeConnector = (
     if (!ipfs.canKeepBlocks) throw new ClusterError('GC_MUST_WAIT', { why })
   },
 })
-
-async function runByReading(
-  ipfs: IpfsConnector,
-  clock: Clock,
-  cids: readonly CidText[],
-  { bytesMax, ...options }: { readonly bytesMax: number } & AbortOptions,
-): Promise<BlockRun> {
-  const run: (Uint8Array | undefined)[] = []
-  const endsAt = clock.monotonic() + RUN_MS
-  let bytes = 0
-  do {
-    const next = cids.slice(run.length, run.length + RUN_READS)
-    for (const data of await Promise.all(next.map((cid) => storedBlock(ipfs, cid, options)))) {
-      bytes += data?.length ?? 0
-      if (run.length > 0 && bytes > bytesMax) return run
-      run.push(data)
-    }
-  } while (run.length < cids.length && clock.monotonic() < endsAt)
-  return run
-}
 
 async function sizesByReading(ipfs: IpfsConnector, cids: readonly CidText[], options?: AbortOptions) {
   const sizes: (number | undefined)[] = []
