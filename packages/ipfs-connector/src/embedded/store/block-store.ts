@@ -95,6 +95,8 @@ export class BlockStore {
   #lastLoss: unknown
   /** Corrupt blocks that have not been replaced yet. After the loss of a disk, that can be all of them. */
   readonly #corrupt = new FingerprintSet()
+  /** The sizes of the packs, for one tick. A walk asks about each block alone, but gets many answers at once. */
+  readonly #fileSizes = new Map<number, number>()
   readonly #put = this.#appends.batched<Put>((puts) => this.#store(puts))
 
   constructor(deps: BlockStoreDeps) {
@@ -129,20 +131,22 @@ export class BlockStore {
   /** See `Repo.stats`. */
   async stats(keys: readonly BlockKey[]): Promise<(BlockStat | undefined)[]> {
     const indexed = await this.#indexed(keys)
-    const fileSizes = new Map<number, number>()
-    const liesInFile = (location: Location): boolean => {
-      const fileSize = fileSizes.get(location.pack) ?? this.packs.fileSize(location.pack)
-      fileSizes.set(location.pack, fileSize)
-      return endOf(location) <= fileSize
-    }
     const stats: (BlockStat | undefined)[] = []
     for (const [i, key] of keys.entries()) {
       const block = this.#corrupt.has(key) ? undefined : indexed[i]
       // Only a read tells a lost block from one that a compaction has just moved. It also reports the loss.
-      const isLost = block?.location !== undefined && !liesInFile(block.location) && !(await this.get(key))
+      const isLost = block?.location !== undefined && !this.#liesInFile(block.location) && !(await this.get(key))
       stats.push(block && !isLost ? { size: block.size, isLeaf: Boolean(block.location?.leafSince) } : undefined)
     }
     return stats
+  }
+
+  #liesInFile(location: Location): boolean {
+    const sizes = this.#fileSizes
+    if (sizes.size === 0) process.nextTick(() => sizes.clear())
+    const fileSize = sizes.get(location.pack) ?? this.packs.fileSize(location.pack)
+    sizes.set(location.pack, fileSize)
+    return endOf(location) <= fileSize
   }
 
   async get(key: BlockKey, check?: Check): Promise<Uint8Array | undefined> {
