@@ -116,7 +116,7 @@ export class Pace {
   #slowMs = 0
   /** The base delay: the shortest round-trip time on the current route, in milliseconds. */
   shortest = Number.POSITIVE_INFINITY
-  /** The same on any route. */
+  /** The shortest round-trip time of any ping on any route, including the keep-alives of an idle connection. */
   shortestEver = Number.POSITIVE_INFINITY
 
   constructor(deps: PaceDeps) {
@@ -144,6 +144,8 @@ export class Pace {
 
   received(bytes: number): void {
     this.#received += bytes
+    const latest = this.#deps.latestRoundTrip()
+    if (latest >= 0) this.shortestEver = Math.min(this.shortestEver, latest)
     this.#watchRoute(bytes)
   }
 
@@ -202,7 +204,6 @@ export class Pace {
     // idle link.
     const before = this.#deps.latestRoundTrip()
     if (before >= 0) this.shortest = Math.min(this.shortest, before)
-    this.shortestEver = Math.min(this.shortestEver, this.shortest)
     const rtt = await this.#deps.ping()
     if (rtt <= this.shortest + JITTER_MS) this.#confirmedAt = performance.now()
     const wasEmpty = inFlight + this.#received - received <= 2 * SHORT_BYTES
