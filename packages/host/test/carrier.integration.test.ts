@@ -2,12 +2,14 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { createServer as createTlsServer } from 'node:tls'
+import { systemClock } from '@cluster/runtime'
 import { allocateBuffer, releaseBuffer } from '@cluster/runtime/buffers'
 import { eventually, SlowLink, TestAuthority } from '@cluster/testkit'
 import type { Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import fc from 'fast-check'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { REPORT_MS } from '../src/carrier/progress.ts'
 import { acceptTls, dialTls, TICKET_BYTES } from '../src/carrier/tls.ts'
 import { fingerprintIn, NONCE_BYTES } from '../src/fingerprint-nonce.ts'
 import type { HostConfig } from '../src/index.ts'
@@ -198,6 +200,46 @@ describe('a carried stream', () => {
     }
     await Promise.all(cuts.map(cutOne))
   })
+
+  it('takes no further call once its socket is cut', async () => {
+    const { open, untilCarried, tls } = await pair()
+    const [near, far] = await open()
+    await untilCarried([near, far])
+    for (const socket of tls()) socket.end()
+    await eventually(() => near.remoteWriteStatus !== 'writable')
+    expect(near.status).toBe('open')
+  })
+
+  it.each(['dialer', 'listener'])(
+    'outlasts a reader that pauses, but not a socket that swallows the bytes of the %s',
+    async (side) => {
+      const { schedule } = systemClock
+      // Only the reports have this interval.
+      const hurried = vi
+        .spyOn(systemClock, 'schedule')
+        .mockImplementation((ms, ...rest) => schedule(ms === REPORT_MS ? 50 : ms, ...rest))
+      onTestFinished(() => hurried.mockRestore())
+      const reports = () => hurried.mock.calls.filter(([ms]) => ms === REPORT_MS).length
+      let swallow = () => {}
+      const { open, untilCarried, tls } = await pair({}, (near, forward) => {
+        const far = forward()
+        swallow = () => (side === 'dialer' ? near : far).unpipe().resume()
+      })
+      const streams = await open()
+      await untilCarried(streams)
+      const [from, to] = side === 'dialer' ? streams : [streams[1], streams[0]]
+      to.pause()
+      const [paused, before] = [transfer(from, to, 4 * MIB), reports()]
+      await eventually(() => reports() > before + 10)
+      to.resume()
+      await paused
+      swallow()
+      from.send(randomBytes(100))
+      await Promise.all(streams.map((stream) => once(stream, 'close')))
+      await transfer(...(await open()), MIB)
+      expect(tls()).toHaveLength(1)
+    },
+  )
 
   it('gets no socket beyond the limit of its connection', async () => {
     const { open, tls } = await pair()

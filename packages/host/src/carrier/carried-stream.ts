@@ -7,6 +7,7 @@ import { AbstractStream } from '@libp2p/utils'
 import type { ByteCounter } from '../bandwidth.ts'
 import type { Bytes } from '../yamux/frames.ts'
 import type { SharedPace } from '../yamux/index.ts'
+import { SocketProgress } from './progress.ts'
 
 /** Each direction of a socket starts with the number of bytes that were sent on the libp2p stream before. */
 const OFFSET_BYTES = 6
@@ -49,6 +50,7 @@ export class CarriedStream extends AbstractStream {
   readonly #deps: CarriedStreamDeps
   readonly #stream: Stream
   readonly #setup = new AbortController()
+  readonly #progress: SocketProgress
   #hasTried = false
   #socket: Socket | undefined
   #lossTimer: Timer | undefined
@@ -69,10 +71,15 @@ export class CarriedStream extends AbstractStream {
   #isDispatchDue = false
 
   constructor(deps: CarriedStreamDeps) {
-    const { stream, pace } = deps
+    const { stream, pace, clock } = deps
     super({ id: stream.id, protocol: stream.protocol, direction: stream.direction, log: stream.log })
     this.#deps = deps
     this.#stream = stream
+    this.#progress = new SocketProgress({
+      clock,
+      isPaused: () => !this.#isReadingSocket || this.#socket?.isPaused() === true,
+      onStall: (err) => this.#socket?.destroy(err),
+    })
     stream.maxReadBufferLength = STREAM_BUFFER_BYTES
     stream.addEventListener('message', ({ data }) => this.#fromStream(data))
     stream.addEventListener('drain', () => queueMicrotask(() => this.#sendAll()))
@@ -87,6 +94,7 @@ export class CarriedStream extends AbstractStream {
       leave()
       this.#setup.abort()
       this.#lossTimer?.cancel()
+      this.#progress.stop()
       this.#socket?.destroy()
       this.#returnLoans(Number.POSITIVE_INFINITY)
     })
@@ -175,7 +183,14 @@ export class CarriedStream extends AbstractStream {
     socket.on('readable', readOffset)
     // The end that dials finishes its handshake first. It waits for the other's offset, so that a handshake that fails
     // at the last moment loses nothing.
-    if (this.#deps.source.ticketBytes === 0) this.#switchOutput(socket)
+    if (this.#deps.source.ticketBytes > 0) return
+    this.#switchOutput(socket)
+    this.#progress.report((report) => {
+      // Until the dialer has this end's offset, which its own shows, it would take a report for data.
+      if (this.#offset === undefined) return false
+      if (this.#stream.writeStatus === 'writable') this.#stream.send(report)
+      return true
+    })
   }
 
   /** The socket has ended or failed. That is a loss unless the remote end has also ended or reset the stream. */
@@ -186,6 +201,8 @@ export class CarriedStream extends AbstractStream {
       this.#socket?.destroy()
       this.#socket = undefined
     }
+    // Either way, no further call may be made on this stream.
+    else if (this.remoteWriteStatus === 'writable') this.remoteWriteStatus = 'closing'
     this.#advance()
     this.#lossTimer?.cancel()
     if (this.status !== 'open') return
@@ -248,6 +265,7 @@ export class CarriedStream extends AbstractStream {
     for (const [i, part] of parts.entries()) socket.write(part, i === parts.length - 1 ? done : undefined)
     socket.uncork()
     const bytes = parts.reduce((sum, { length }) => sum + length, 0)
+    this.#progress.written += bytes
     this.#deps.pace.sent(bytes)
     this.#deps.count?.sent(bytes)
   }
@@ -269,10 +287,11 @@ export class CarriedStream extends AbstractStream {
   #fromStream(data: Bytes): void {
     const missing = Math.min(data.byteLength, this.#deps.source.ticketBytes - this.#ticket.length)
     if (missing > 0) this.#ticket = Buffer.concat([this.#ticket, data.subarray(0, missing)])
-    this.#streamBytes += data.byteLength - missing
+    const end = Math.min(data.byteLength, missing + (this.#offset ?? Number.POSITIVE_INFINITY) - this.#streamBytes)
+    this.#streamBytes += end - missing
     this.#openIfDue()
-    if (this.#streamBytes <= (this.#offset ?? this.#streamBytes))
-      this.onData(missing === 0 ? data : data.subarray(missing))
+    if (end > missing) this.onData(end - missing === data.byteLength ? data : data.subarray(missing, end))
+    if (end < data.byteLength) this.#progress.compare(data.subarray(end))
     this.#advance()
   }
 
@@ -287,6 +306,7 @@ export class CarriedStream extends AbstractStream {
         this.dispatchReadBuffer()
       })
     }
+    this.#progress.read += chunk.length
     this.#deps.pace.received(chunk.length)
     this.#deps.count?.received(chunk.length)
   }
@@ -305,6 +325,8 @@ export class CarriedStream extends AbstractStream {
       this.abort(new Error(`the stream has ${this.#streamBytes} bytes, but its socket continues at ${this.#offset}`))
     if (socket !== undefined && !this.#isReadingSocket && this.#streamBytes === this.#offset) {
       this.#isReadingSocket = true
+      // All that is left on the stream are reports.
+      if (this.#stream.readStatus === 'paused') this.#stream.resume()
       socket.on('data', (chunk: Buffer) => this.#fromSocket(chunk)).pause()
       this.sendResume()
     }
