@@ -23,8 +23,8 @@ export function ipfsPortOf(connector: IpfsConnector, clock: Clock = systemClock)
   const adapter = () => adapterOf(connector)
   return {
     ...completeConnector(connector, clock),
-    blockPut: (blocks, options) =>
-      connector.blockPut('keepsNoBytes' in connector.blockPut ? blocks : toKeep(blocks), options),
+    blockPut: async (blocks, options) =>
+      connector.blockPut('keepsNoBytes' in connector.blockPut ? blocks : await collected(blocks), options),
     namedPins: (options) => adapter().namedPins(connector, options),
     mayHaveUnnamedPins: () => adapter().mayHaveUnnamedPins(connector),
     isPrivate: () => adapter().isPrivate(connector),
@@ -44,12 +44,16 @@ export function ipfsPortOf(connector: IpfsConnector, clock: Clock = systemClock)
   }
 }
 
-/** The owner of a block may free it once the next is asked for, but a user's connector may keep it for ever. */
-async function* toKeep(blocks: AsyncIterable<Block>): AsyncIterable<Block> {
-  for await (const block of blocks) {
+/**
+ * Reads a batch to its end for a user's connector. The source may free each block once the next is asked for, call the
+ * connector, and throw. That connector may keep blocks for ever, take one call at a time, and wrap errors.
+ */
+async function collected(blocks: AsyncIterable<Block>): Promise<AsyncIterable<Block>> {
+  const copies = await Array.fromAsync(blocks, (block) => {
     const data = keepable(block.data)
-    yield data === block.data ? block : { cid: block.cid, data }
-  }
+    return data === block.data ? block : { cid: block.cid, data }
+  })
+  return ReadableStream.from(copies)
 }
 
 /** The part of the port that measures space, for the public functions that take no more of a connector. */

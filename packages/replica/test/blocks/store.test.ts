@@ -540,6 +540,9 @@ describe.each([{}, { isEmbedded: true, keepsPins: true }])('a batch whose sender
   /** Sends `one`, and `two` once the result is resolved. `three` is omitted. */
   async function stalled() {
     const [peer, rest] = [new Peer(kind), Promise.withResolvers<void>()]
+    const { blockPut } = peer.ipfs
+    // Only such a connector gets the blocks as they arrive.
+    peer.ipfs.blockPut = Object.assign(blockPut, { keepsNoBytes: true })
     async function* blocks() {
       yield one
       await rest.promise
@@ -588,6 +591,14 @@ describe.each([{}, { isEmbedded: true, keepsPins: true }])('a batch whose sender
     rest.resolve()
     await expect(storing).rejects.toMatchObject({ code: 'CONTENT_NOT_HERE' })
   })
+})
+
+it("neither calls a user's connector nor throws while that reads a batch", async () => {
+  const { store, ipfs } = new Peer()
+  const put = vi.spyOn(ipfs, 'blockPut')
+  await store.beginUpload(plainTerms('u'))
+  await expect(store.storeBatch(batch('u', [one, two], [one]))).rejects.toMatchObject({ code: 'CONTENT_NOT_HERE' })
+  expect(put).not.toHaveBeenCalled()
 })
 
 describe('blocks that their owner frees', () => {
