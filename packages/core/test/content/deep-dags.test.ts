@@ -16,10 +16,10 @@ it('keeps a bounded number of the blocks that it has read ahead on its way down'
     cbor([previous, leaf(`entry ${level}`.padEnd(64 << 10))]),
   )
   const car = (await open(root)).car()[Symbol.asyncIterator]()
-  // The header, and the nodes down to the first entry.
-  for (let n = 0; n < depth + 2; n++) await car.next()
+  while (!Buffer.from((await car.next()).value).includes('first'));
   counts.reads = 0
-  expect(await Array.fromAsync({ [Symbol.asyncIterator]: () => car })).toHaveLength(depth)
+  const rest = Buffer.concat(await Array.fromAsync({ [Symbol.asyncIterator]: () => car }))
+  expect(rest.toString('latin1').match(/entry \d+/g)).toHaveLength(depth)
   expect(counts.reads).toBeGreaterThanOrEqual(depth - (6 << 20) / (64 << 10))
   expect(counts.reads).toBeLessThanOrEqual(depth)
 })
