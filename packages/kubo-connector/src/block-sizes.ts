@@ -26,20 +26,23 @@ export class BlockSizes {
     this.#timeoutMs = timeoutMs
   }
 
-  /** A block that Kubo cannot read counts as missing. So does one that `isSkipped`, about which Kubo is not asked. */
+  /**
+   * A block that Kubo cannot read counts as missing. Kubo is not asked about one that `isCorrupt`. That has the size 0,
+   * since an upload that took it for missing would rely on a write which Kubo skips.
+   */
   async of(
     blocks: readonly CidText[],
-    isSkipped: (cid: CidText) => boolean,
+    isCorrupt: (cid: CidText) => boolean,
     signal: AbortSignal | undefined,
   ): Promise<readonly (number | undefined)[]> {
     const sizes: (number | undefined)[] = []
     for (let at = 0; at < blocks.length; at += BURST_BLOCKS) {
-      const cids = blocks.slice(at, at + BURST_BLOCKS).map((cid) => (isSkipped(cid) ? undefined : rawCidOf(cid)))
+      const cids = blocks.slice(at, at + BURST_BLOCKS).map((cid) => (isCorrupt(cid) ? undefined : rawCidOf(cid)))
       const found = await this.#lookUp(
         cids.filter((cid) => cid !== undefined),
         signal,
       )
-      for (const cid of cids) sizes.push(cid === undefined ? undefined : found.get(cid))
+      for (const cid of cids) sizes.push(cid === undefined ? 0 : found.get(cid))
     }
     return sizes
   }
