@@ -4,6 +4,7 @@ import { livePeers } from '@cluster/peer-kit'
 import type { FailureLog, RemotePeers } from '@cluster/peer-kit/rpc'
 import { callOrDefault } from '@cluster/peer-kit/rpc'
 import type { BlockStore } from '../store/store.ts'
+import type { UploadGroups } from './groups.ts'
 
 type StoreMethod = 'missingBlocks' | 'storeAll' | 'beginUpload' | 'storeBatch' | 'completeDags' | 'endUpload'
 type OpeningMethod = 'storeAll' | 'beginUpload'
@@ -22,6 +23,7 @@ export interface SendDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
   readonly failureLog: FailureLog
+  readonly groups: UploadGroups
   readonly clock: Clock
 }
 

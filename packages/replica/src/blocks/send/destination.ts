@@ -5,6 +5,7 @@ import {
   type BeginUpload,
   BLOCK_STATE,
   callWhileResponsive,
+  SHARED_BYTES,
 } from '@cluster/peer-kit/rpc'
 import { Channel, PEER_TIMEOUT_MS, unlessAborted, within } from '@cluster/runtime'
 import { borrowBuffers } from '@cluster/runtime/buffers'
@@ -71,7 +72,7 @@ export class Destination {
 
   /** Stores a whole small upload in one round trip. */
   async sendAll(blocks: readonly Block[]): Promise<void> {
-    const { self, remote, clock } = this.#deps
+    const { self, remote, groups, clock } = this.#deps
     if (this.peer !== self && remote.isGo(this.peer)) this.#route = 'stream'
     this.#certainUntil = clock.monotonic() + CERTAIN_MS
     const store = async () => {
@@ -81,7 +82,7 @@ export class Destination {
         { ...this.#call, isHashed: this.peer === self },
       )
     }
-    await this.#open(store)
+    await this.#open(() => (bytesOf(blocks) > SHARED_BYTES ? store() : groups.call(store, this.#call)))
     if (this.#route === 'stream') await this.#sendToStream(blocks)
   }
 

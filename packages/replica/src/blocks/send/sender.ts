@@ -2,6 +2,7 @@ import { type AbortOptions, type BlockRef, type CidText, ClusterError, type Peer
 import { BATCH_BLOCKS, BLOCK_STATE } from '@cluster/peer-kit/rpc'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import { type SendDeps, storeOn, trustedPeers } from './deps.ts'
+import { uploadGroups } from './groups.ts'
 import { Transfer, type TransferTerms } from './transfer.ts'
 
 /** A peer is asked about all blocks only if it has one of a sample, since most peers have none of them. */
@@ -15,8 +16,8 @@ const HOLDER_SHARE = 1 / 4
 export class BlockSender {
   readonly #deps: SendDeps
 
-  constructor(deps: SendDeps) {
-    this.#deps = deps
+  constructor(deps: Omit<SendDeps, 'groups'>) {
+    this.#deps = { ...deps, groups: uploadGroups(deps.clock) }
   }
 
   /** The caller must end the transfer with `confirm` or `abandon`. */
