@@ -56,7 +56,8 @@ async function sendBody(req: ClientRequest, body: AsyncIterable<Uint8Array>): Pr
       wake = resolve
       const isCopied = chunk.length <= COPIED_BYTES_MAX
       const hasRoom = req.write(isCopied ? Buffer.from(chunk) : chunk, () => resolve())
-      if (isCopied && hasRoom) resolve()
+      // If the source failed before the request had its socket, Node would keep that open, unused.
+      if (isCopied && hasRoom && req.socket !== null) resolve()
     })
   }
   req.end()
