@@ -109,7 +109,7 @@ describe.each(['dag/import', 'dag/put?pin=true', 'block/put?pin=true', `pin/add?
       // Each pause between two polls lasts 11 seconds.
       const schedule = clock.schedule.bind(clock)
       vi.spyOn(clock, 'schedule').mockImplementation((ms, ...rest) => {
-        if (ms <= 50)
+        if (ms <= 1_000)
           setImmediate(() => {
             clock.skip(11_000)
             void clock.advance(0)
