@@ -10,6 +10,8 @@ RUN --mount=type=bind,source=dist,target=/dist \
     sh /unpack.sh /dist "$platform" /usr/local "$VERSION" && \
     groupadd --gid 1000 ipfs && useradd --uid 1000 --gid ipfs --home-dir /data/ipfs-cluster ipfs && \
     install -d -o 1000 -g 1000 /data/ipfs-cluster
+# Node needs libatomic, which an archive that was built on another CPU architecture may lack.
+RUN apt-get update && apt-get install -y --no-install-recommends libatomic1 && rm -rf /var/lib/apt/lists/*
 # Without this directory, Node prints a complaint before its first TLS connection.
 RUN mkdir -p /etc/ssl/certs
 COPY --chmod=755 tools/container/entrypoint.sh /usr/local/bin/entrypoint.sh

@@ -2,7 +2,7 @@ packages: ["packages/*", "apps/*", "tests/*", "examples/*", "!examples/cluster-p
 # Don't lock the package manager's own version: pnpm 12 would request platform packages that were never published.
 pmOnFail: ignore
 # Check engines against the Node that the workspace installs, not the one on PATH.
-nodeVersion: 24.21.0
+nodeVersion: 26.15.1
 verifyDepsBeforeRun: false
 # Otherwise an install after `git pull` would skip the build unless a dependency had changed.
 optimisticRepeatInstall: false

@@ -29,7 +29,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       # The tests create network and mount namespaces, and need an init process to reap orphans.
       options: --privileged --init
     steps:

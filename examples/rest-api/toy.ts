@@ -43,7 +43,7 @@ export const cluster = {
     return pin
   },
   changes: async function* ({ since = log.length, signal } = {}) {
-    for (let at = since; !signal?.aborted; ) {
+    for (let at = since; !signal?.aborted;) {
       const batch = log.slice(at)
       at += batch.length
       if (batch.length > 0) yield batch

@@ -1,6 +1,6 @@
 module kubotool
 
-go 1.26.5
+go 1.27
 
 replace github.com/quic-go/webtransport-go => github.com/quic-go/webtransport-go v0.11.1
 

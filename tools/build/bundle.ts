@@ -76,7 +76,7 @@ export async function bundleProgram({
     bundle: true,
     platform: 'node',
     format: 'cjs',
-    target: 'node24',
+    target: 'node26',
     // Compile `import()` to `require`, because code that runs from a V8 code cache cannot use `import()` without
     // printing a warning.
     supported: { 'dynamic-import': false },

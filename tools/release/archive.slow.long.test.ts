@@ -125,7 +125,7 @@ describe('the archive, in a root file system with only libc and a shell', REQUIR
 
   it('contains the native module that notifies systemd', async () => {
     const home = '/usr/local/lib/ipfs-cluster'
-    const script = `export LD_LIBRARY_PATH=${home}/lib; cd ${home}/apps/service/dist; exec ${home}/bin/node -p "$0"`
+    const script = `for lib in ${home}/lib/*; do export LD_LIBRARY_PATH=$lib:$LD_LIBRARY_PATH; done; cd ${home}/apps/service/dist; exec ${home}/bin/node -p "$0"`
     const call = "require('koffi').load(null).func('int getpid()')() === process.pid"
     expect(await run('/bin/sh', '-c', script, call)).toBe('true\n')
   })

@@ -23,12 +23,14 @@ while [ -L "$file" ]; do
   esac
 done
 home=\${file%/*}/../${home}
-# Use the bundled libstdc++ only if the system has none, because the bundled one may need a newer libc.
-libraries=$home/lib
-for library in /usr/lib/*-linux-gnu/libstdc++.so.6 /usr/lib64/libstdc++.so.6 /usr/lib/libstdc++.so.6; do
-  [ -e "$library" ] && libraries=
+# Use a bundled library only if the system lacks it, because the bundled one may need a newer libc.
+for folder in "$home"/lib/*; do
+  for system in /usr/lib/*-linux-gnu /usr/lib64 /usr/lib; do
+    [ -e "$system/\${folder##*/}" ] && folder=
+    [ -z "$folder" ] && break
+  done
+  [ -d "$folder" ] && export LD_LIBRARY_PATH="\${LD_LIBRARY_PATH:+$LD_LIBRARY_PATH:}$folder"
 done
-[ -d "$libraries" ] && export LD_LIBRARY_PATH="\${LD_LIBRARY_PATH:+$LD_LIBRARY_PATH:}$libraries"
 exec "$home/bin/node" $flags "$home/apps/$app/bin/ipfs-cluster-$program.cjs" "$@"
 `
 

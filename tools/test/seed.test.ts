@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, inject, it } from 'vitest'
 import { seedOf } from './seed.ts'
 
@@ -14,6 +14,6 @@ it.each(['x', '-1', '1.5', '2147483648'])('TEST_SEED=%s is rejected', (setting) 
   expect(() => seedOf({ TEST_SEED: setting })).toThrow(`TEST_SEED is "${setting}": use an integer`)
 })
 
-it('properties are checked with the printed seed', () => {
-  expect(fc.check(fc.property(fc.nat(), () => true)).seed).toBe(inject('seed'))
+it('properties are checked with the printed seed', async () => {
+  await expect(fc.assert(fc.property(fc.nat(), () => false))).rejects.toThrow(`seed: ${inject('seed')},`)
 })

@@ -59,7 +59,7 @@ function send(pid: number, signal: NodeJS.Signals): void {
 export function killStrays(owner: string): void {
   // All are stopped before any is killed, so that none starts a process that the search would miss.
   const stopped = new Set<number>()
-  for (let count = -1; count < stopped.size; ) {
+  for (let count = -1; count < stopped.size;) {
     count = stopped.size
     for (const pid of findStrays(owner)) {
       send(pid, 'SIGSTOP')

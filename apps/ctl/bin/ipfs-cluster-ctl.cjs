@@ -1,9 +1,8 @@
 #!/usr/bin/env node
 'use strict'
 
-const [major, minor] = process.versions.node.split('.').map(Number)
-if (major < 24 || (major === 24 && minor < 14)) {
-  process.stderr.write(`error: ipfs-cluster-ctl needs Node 24.14 or newer, this is ${process.version}\n`)
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  process.stderr.write(`error: ipfs-cluster-ctl needs Node 26 or newer, this is ${process.version}\n`)
   process.exit(1)
 }
 // oclif looks up the home directory on load, which fails for a UID without a passwd entry, as is common in containers.

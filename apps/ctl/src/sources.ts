@@ -153,7 +153,7 @@ async function* readSmall(path: string): AsyncIterable<Uint8Array> {
   spare = undefined
   try {
     // A file that has not grown is read to its end before the first pause, in which it could change.
-    for (let filled = buffer.length; filled === buffer.length; ) {
+    for (let filled = buffer.length; filled === buffer.length;) {
       filled = 0
       for (let read = 1; read > 0; filled += read) read = readSync(file, buffer, filled, buffer.length - filled, null)
       yield buffer.subarray(0, filled)

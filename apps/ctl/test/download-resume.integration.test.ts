@@ -266,13 +266,7 @@ describe('over a line that breaks', () => {
 
 describe('on a disk', () => {
   type Call =
-    | 'symlinkSync'
-    | 'lutimesSync'
-    | 'chmodSync'
-    | 'mkdirSync'
-    | 'writeSync'
-    | 'ftruncateSync'
-    | 'writeFileSync'
+    'symlinkSync' | 'lutimesSync' | 'chmodSync' | 'mkdirSync' | 'writeSync' | 'ftruncateSync' | 'writeFileSync'
   /** Makes a system call fail, if `when` holds for its arguments. Returns a function that repairs it. */
   function failing(call: Call, code: string, when = (..._: unknown[]) => true) {
     const real = fs[call]

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { ClientError } from '../src/client-error.ts'
 import { localMinute } from '../src/format/time.ts'
@@ -35,9 +35,9 @@ describe('a pattern of find', () => {
     expect(matcherOf(pattern, 'Docs')(path)).toBe(isMatch)
   })
 
-  it('finds a file by its own name, and never throws', () => {
+  it('finds a file by its own name, and never throws', async () => {
     const text = fc.string({ unit: fc.constantFrom(...'aZ.é*?[]-^!#\\ ()+{|$\n/'), minLength: 1 })
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (pattern, path) => {
         const matches = matcherOf(pattern, 'Docs')
         matches(path)
@@ -72,9 +72,9 @@ describe('--at', () => {
     expect(() => atArgument(text, NOW)).toThrow(ClientError)
   })
 
-  it('covers the time that a printed date stands for', () => {
+  it('covers the time that a printed date stands for', async () => {
     vi.stubEnv('TZ', 'Asia/Kolkata')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1e12, max: 4e12 }), (ms) => {
         expect(atArgument(localMinute(ms), NOW)).toBe(ms - (ms % 60_000) + 59_999)
       }),

@@ -1,6 +1,6 @@
 import { type Pin, PinType, pinOf } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { pinText } from '../src/format/text.ts'
 import { pinsIn, textOf } from '../src/import/file-pins.ts'
@@ -73,7 +73,7 @@ describe('however it is saved', () => {
   it('a table keeps its CIDs, names and metadata', async () => {
     const style = fc.record({ mark: fc.constantFrom(',', ';', '\t'), quotesAll: fc.boolean(), flips: fc.boolean() })
     await fc.assert(
-      fc.asyncProperty(rowsNamed(names), style, saved, async (rows, { mark, quotesAll, flips }, save) => {
+      fc.property(rowsNamed(names), style, saved, async (rows, { mark, quotesAll, flips }, save) => {
         const cell = (text: string) => (quotesAll || text.includes(mark) || text.includes('"') ? quoted(text) : text)
         const table = [['Name', 'metadata.cost-Centre', 'CID'], ...rows.map(({ cid, name }) => [name, `x${name}`, cid])]
         const lines = table.map((row) => (flips ? row.toReversed() : row).map(cell).join(mark))
@@ -100,7 +100,7 @@ describe('however it is saved', () => {
     ['JSON', (rows) => JSON.stringify({ data: { files: rows } }, undefined, 2).split('\n')],
   ])('%s keeps its CIDs and names', async (format, write) => {
     await fc.assert(
-      fc.asyncProperty(rowsNamed(names.filter((name) => !name.startsWith('#'))), saved, async (rows, save) => {
+      fc.property(rowsNamed(names.filter((name) => !name.startsWith('#'))), saved, async (rows, save) => {
         const found = await read(save(write(rows)))
         expect(found).toMatchObject({ pins: rows, failures: [], warnings: [] })
         expect(found.layout.format).toBe(format)
@@ -112,7 +112,7 @@ describe('however it is saved', () => {
     const piece = fc.constantFrom(...' ,;\t|#"\n\n', 'CID', 'CID', 'CID', 'x', 'added ', ' recursive', '/ipfs/', '/a')
     const titles = fc.constantFrom('', 'cid,size\n', 'a;b\n')
     await fc.assert(
-      fc.asyncProperty(titles, fc.array(piece, { maxLength: 25, size: 'max' }), saved, async (head, pieces, save) => {
+      fc.property(titles, fc.array(piece, { maxLength: 25, size: 'max' }), saved, async (head, pieces, save) => {
         const text = pieces.map((part, n) => (part === 'CID' ? cidOf(n) : part)).join('')
         const cids = pieces.flatMap((part, n) => (part === 'CID' ? cidOf(n) : []))
         const result = await read(save((head + text).split('\n'))).catch((err: unknown) => {

@@ -16,7 +16,7 @@ import { createImporter } from '@cluster/importer'
 import { type AddSource, type GlobalPinInfo, TrackerStatus } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { NEEDS_LINUX, needs } from '@cluster/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { type Backup, backUp } from '../src/add/backup.ts'
 import { cacheFolder } from '../src/add/file-cache.ts'
@@ -163,7 +163,7 @@ describe('the next night', () => {
     const { cid } = await night()
     const file = join(cacheFolder(), readdirSync(cacheFolder()).join())
     const good = readFileSync(file)
-    const property = fc.asyncProperty(fc.nat(good.length - 1), fc.boolean(), async (index, isCut) => {
+    const property = fc.property(fc.nat(good.length - 1), fc.boolean(), async (index, isCut) => {
       writeFileSync(file, isCut ? good.subarray(0, index) : good.map((byte, i) => (i === index ? byte ^ 1 : byte)))
       expect((await night()).cid).toBe(cid)
     })

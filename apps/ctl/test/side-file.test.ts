@@ -1,5 +1,5 @@
 import { decodeFileName } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { formatSideFile, parseSideFile } from '../src/side-file.ts'
 
@@ -8,16 +8,16 @@ const id = fc.record({ id: fc.nat(2 ** 32 - 2), name: fc.constantFrom(undefined,
 const mapOf = <T>(value: fc.Arbitrary<T>) => fc.array(fc.tuple(name, value)).map((entries) => new Map(entries))
 const sideFile = fc.record({ owners: mapOf(fc.record({ user: id, group: id })), links: mapOf(name) })
 
-it('a side file reads back from its bytes, whatever the names', () => {
-  fc.assert(
+it('a side file reads back from its bytes, whatever the names', async () => {
+  await fc.assert(
     fc.property(sideFile, (file) => {
       expect(parseSideFile(Buffer.from(formatSideFile(file)).toString())).toEqual(file)
     }),
   )
 })
 
-it('no damage to a side file makes its parser throw', () => {
-  fc.assert(
+it('no damage to a side file makes its parser throw', async () => {
+  await fc.assert(
     fc.property(sideFile, fc.nat(), fc.constantFrom('', '"', '\\', '\\u', '\n', '\0', ' '), (file, index, insert) => {
       const text = formatSideFile(file)
       const at = index % text.length

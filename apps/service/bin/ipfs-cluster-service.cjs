@@ -3,10 +3,9 @@
 
 const isFollower = require.main?.filename.endsWith('ipfs-cluster-follow.cjs')
 
-const [major, minor] = process.versions.node.split('.').map(Number)
-if (major < 24 || (major === 24 && minor < 14)) {
+if (Number.parseInt(process.versions.node, 10) < 26) {
   const name = isFollower ? 'ipfs-cluster-follow' : 'ipfs-cluster-service'
-  process.stderr.write(`error: ${name} needs Node 24.14 or newer, this is ${process.version}\n`)
+  process.stderr.write(`error: ${name} needs Node 26 or newer, this is ${process.version}\n`)
   process.exit(70)
 }
 // oclif reads the home directory when it loads. A user without a passwd entry, as is common in containers, may have

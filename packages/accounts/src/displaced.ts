@@ -33,7 +33,7 @@ export function outdated<T extends Version>(versions: readonly T[], keepOfName: 
 /** The request that `request` replaces, the one that that replaces, and so on. `first` is about to be replaced. */
 export function replacedBy(tables: Tables, request: StoredRequest, first?: StoredRequest): readonly StoredRequest[] {
   const chain = first === undefined ? [] : [first]
-  for (let last = first ?? request; last.replaces !== undefined && chain.length < CHAIN_MAX; ) {
+  for (let last = first ?? request; last.replaces !== undefined && chain.length < CHAIN_MAX;) {
     const earlier = tables.request(last.account, last.replaces)
     if (earlier?.state !== 'replaced' || earlier.replacedBy !== last.id) break
     chain.push(earlier)

@@ -146,7 +146,7 @@ export async function* scanHistory(
 
 /** The names with a history, which includes removed accounts. */
 export async function* namesWithHistory(rows: Rows, options: AbortOptions): AsyncGenerator<string> {
-  for (let range = { ...rangeOf(KEYS.history()), ...options }; ; ) {
+  for (let range = { ...rangeOf(KEYS.history()), ...options }; ;) {
     const [first] = await firstRows(rows, range, 1)
     if (first === undefined) return
     const { account } = entryOfKey(first[0])

@@ -1,5 +1,5 @@
 import { type Pin, pinOf, REQUEST_STATUSES } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Command, StoredRequest } from '../src/index.ts'
 import { State } from './state.ts'
 

@@ -1,5 +1,5 @@
 import type { Quota } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   type CommandOf,
@@ -205,7 +205,7 @@ describe('whatever happens to the versions', () => {
   const steps = fc.array(step, { maxLength: 50, size: 'max' })
   const quota = fc.constantFrom<Quota>({}, { bytes: 40 }, { bytes: 70 })
 
-  it('the usage covers their blocks, and a comparison only lowers it', () => {
+  it('the usage covers their blocks, and a comparison only lowers it', async () => {
     const property = fc.property(quota, steps, (quota, steps) => {
       const alice = accountWith(quota)
       for (const next of steps) {
@@ -222,10 +222,10 @@ describe('whatever happens to the versions', () => {
         alice.state.apply({ type: 'remove', account: 'alice', id, operation })
       expect(alice.bytes()).toBe(0)
     })
-    fc.assert(property, { numRuns: 150 })
+    await fc.assert(property, { numRuns: 150 })
   })
 
-  it('the usage comes down to their blocks, if no content leaves and returns', () => {
+  it('the usage comes down to their blocks, if no content leaves and returns', async () => {
     const nights = fc.array(
       fc.record({ drops: fc.nat(), adds: fc.nat(50), removes: fc.option(fc.nat(), { freq: 2 }) }),
       {
@@ -247,6 +247,6 @@ describe('whatever happens to the versions', () => {
       alice.settle()
       expect(alice.bytes()).toBe(alice.held())
     })
-    fc.assert(property)
+    await fc.assert(property)
   })
 })

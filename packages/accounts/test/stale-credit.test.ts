@@ -1,5 +1,5 @@
 import type { RequestStatus } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { type Command, type Outcome, withoutStaleCredit } from '../src/index.ts'
 import { State } from './state.ts'
@@ -113,5 +113,5 @@ it('keeps the other requests within the quota during a replacement, in any order
     await commit({ type: 'report', ...targetOf(2), status: 'failed', error: 'not found', releases: true })
     expect(tables.usage(account).bytes).toBeLessThanOrEqual(1_000)
   }
-  await fc.assert(fc.asyncProperty(batches, staysWithin))
+  await fc.assert(fc.property(batches, staysWithin))
 })

@@ -1,12 +1,12 @@
 import { ownPinOf, type Pin, REQUEST_STATUSES, requestersOf } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { higher, isListed, isUnreleased } from '../src/index.ts'
 import { indexKeysOf } from '../src/keys.ts'
 import { ACCOUNTS, actions, bytesOf, CIDS, PEER, QUOTA, requestsIn, run } from './actions.ts'
 import type { State } from './state.ts'
 
-it('a CID is pinned exactly while something needs it, with the highest replication and depth', () => {
+it('a CID is pinned exactly while something needs it, with the highest replication and depth', async () => {
   const check = (state: State, own: ReadonlyMap<string, Pin>) => {
     for (const cid of CIDS) {
       const requests = requestsIn(state).filter((request) => request.cid === cid && isUnreleased(request))
@@ -23,10 +23,10 @@ it('a CID is pinned exactly while something needs it, with the highest replicati
       else expect(ownPinOf(pin)).toBeUndefined()
     }
   }
-  fc.assert(fc.property(actions, (all) => void run(all, check)))
+  await fc.assert(fc.property(actions, (all) => void run(all, check)))
 })
 
-it('usage and indexes match the requests, and only replacements exceed a quota, within bounds', () => {
+it('usage and indexes match the requests, and only replacements exceed a quota, within bounds', async () => {
   const check = (state: State) => {
     const requests = requestsIn(state)
     const indexed = [...state.stored.keys()].filter((key) => /^[snmcwe] /.test(key))
@@ -48,5 +48,5 @@ it('usage and indexes match the requests, and only replacements exceed a quota, 
       expect(usage.pins <= factor * QUOTA.pins && usage.bytes <= factor * QUOTA.bytes).toBe(true)
     }
   }
-  fc.assert(fc.property(actions, (all) => void run(all, check)))
+  await fc.assert(fc.property(actions, (all) => void run(all, check)))
 })

@@ -1,5 +1,5 @@
 import { PinType, pinOf, REQUEST_STATUSES, type RequestQuery, type Rows } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
   accountLines,
@@ -30,9 +30,9 @@ import {
 } from './actions.ts'
 import { State } from './state.ts'
 
-it('after a recount, each CID is charged once, whichever version wrote its requests', () => {
+it('after a recount, each CID is charged once, whichever version wrote its requests', async () => {
   const ids = Array.from({ length: 9 }, (_, i) => idOf(i))
-  fc.assert(
+  await fc.assert(
     fc.property(actions, (all) => {
       const state = run([...all, { type: 'recount', account: 'alice', ids }])
       expect(state.tables.usage('alice').bytes).toBe(
@@ -42,8 +42,8 @@ it('after a recount, each CID is charged once, whichever version wrote its reque
   )
 })
 
-it('applying a command twice, as a retry does, changes no request or pin', () => {
-  fc.assert(
+it('applying a command twice, as a retry does, changes no request or pin', async () => {
+  await fc.assert(
     fc.property(actions, (all) => {
       const [once, twice] = [
         run(all),
@@ -70,7 +70,7 @@ const query: fc.Arbitrary<RequestQuery> = fc.record(
 
 it('the pages of a query are the matching requests, in order, with their count', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       actions,
       fc.array(query, { minLength: 8 }),
       fc.integer({ min: 1, max: 4 }),
@@ -111,7 +111,7 @@ it.each<RequestQuery>([{}, { statuses: ['queued'] }, { name: 'none' }, { name: '
 
 it('a backup restores every request that is still needed', async () => {
   await fc.assert(
-    fc.asyncProperty(actions, async (all) => {
+    fc.property(actions, async (all) => {
       const linesOf = async (state: State) =>
         (await Array.fromAsync(accountLines({ rows: state.rows, pin: (cid) => state.getSync(cid) })))
           .join('')
@@ -127,9 +127,9 @@ it('a backup restores every request that is still needed', async () => {
   )
 })
 
-it('a command with any field replaced is either rejected when it is parsed, or applies without an error', () => {
+it('a command with any field replaced is either rejected when it is parsed, or applies without an error', async () => {
   const fields = ['id', 'account', 'cid', 'name', 'metadata', 'origins', 'createdAt', 'expiresAt', 'keep', 'size']
-  fc.assert(
+  await fc.assert(
     fc.property(put, fc.constantFrom(...fields), fc.jsonValue(), (command, field, value) => {
       const changed = { ...command, request: { ...('request' in command && command.request), [field]: value } }
       let parsed: Command

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import { isDataOf } from '@cluster/connector-kit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { expect, it } from 'vitest'
@@ -29,19 +29,19 @@ const message: fc.Arbitrary<Message> = fc.record({
 const plain = ({ blocks, ...rest }: Message): unknown =>
   JSON.parse(JSON.stringify({ ...rest, blocks: blocks.map(({ cid, data }) => [cid, ...data]) }))
 
-it('round-trips a message and ignores unknown fields', () => {
+it('round-trips a message and ignores unknown fields', async () => {
   const unknown = [0x28, 0x80, 0x01, 0x32, 1, 7, 0x3d, 1, 2, 3, 4]
-  fc.assert(
+  await fc.assert(
     fc.property(message, (sent) => {
       expect(plain(decodeMessage(Uint8Array.of(...unknown, ...encoded(sent))))).toEqual(plain(sent))
     }),
   )
 })
 
-it('rejects arbitrary bytes or returns only blocks that match their CIDs', () => {
+it('rejects arbitrary bytes or returns only blocks that match their CIDs', async () => {
   const changed = fc.tuple(message.map(encoded), fc.nat(), fc.nat(255))
   const damaged = changed.map(([bytes, at, byte]) => bytes.with(at % bytes.length, byte))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array(), damaged), (bytes) => {
       let read: Message
       try {

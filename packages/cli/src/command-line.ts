@@ -34,7 +34,7 @@ export function readCommandLine(words: readonly string[], grammar: Grammar): Inv
   const known = flagNames(grammar.globals, VERSION)
   const globals: string[] = []
   const names: string[] = []
-  for (let index = 0; index < words.length; ) {
+  for (let index = 0; index < words.length;) {
     const word = words[index] ?? ''
     if (isFlag(word) && word !== '--') {
       const { flag, next } = readFlag(words, index, known)

@@ -115,7 +115,7 @@ export function readWords(
 ): { given: readonly GivenFlag[]; args: readonly string[] } {
   const given: GivenFlag[] = []
   const args: string[] = []
-  for (let index = 0; index < words.length; ) {
+  for (let index = 0; index < words.length;) {
     const word = words[index] ?? ''
     if (word === '--') return { given, args: [...args, ...words.slice(index + 1)] }
     if (!isFlag(word)) {

@@ -53,7 +53,7 @@ function readAtMost(path: string, limit: number): Buffer {
   const buffer = Buffer.alloc(limit)
   const fd = openSync(path, 'r')
   try {
-    for (let length = 0; ; ) {
+    for (let length = 0; ;) {
       const count = readSync(fd, buffer, length, limit - length, null)
       if (count === 0) return buffer.subarray(0, length)
       length += count

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { closestMatch, helpText, type ProgramHelp } from '../src/index.ts'
 
@@ -133,10 +133,10 @@ ${examples}`)
     expect(helpText(program, 'pin:add', 50)).toContain('-r value, --rm value\n       copies (default: 0)\n')
   })
 
-  it('keeps every word, and only examples are wider than the terminal', () => {
+  it('keeps every word, and only examples are wider than the terminal', async () => {
     const line = fc.array(fc.stringMatching(/^[a-z]{1,12}$/), { maxLength: 20 }).map((words) => words.join(' '))
     const lines = fc.array(fc.tuple(fc.constantFrom('', '- ', '$ ', '  term  x '), line).map((parts) => parts.join('')))
-    fc.assert(
+    await fc.assert(
       fc.property(lines, fc.integer({ min: 24, max: 110 }), (description, width) => {
         const commands = { 'pin:add': { ...program.commands['pin:add'], description: `a\n${description.join('\n')}` } }
         for (const topic of [undefined, 'pin', 'pin:add']) {

@@ -60,7 +60,7 @@ function prefixLengthOf(unixFs: Uint8Array): number | undefined {
   if (unixFs[0] !== TAG.type) return undefined
   if (unixFs[1] !== TYPE.shard) return unixFs[1] === TYPE.directory ? 0 : undefined
   try {
-    for (let at = 2; ; ) {
+    for (let at = 2; ;) {
       const tag = unixFs[at] ?? 0
       const [value, length] = varint.decode(unixFs, at + 1)
       if (tag === TAG.fanout) return (value - 1).toString(16).length

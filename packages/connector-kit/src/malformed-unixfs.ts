@@ -61,7 +61,7 @@ function fieldAt(rest: Uint8Array, dagSize: number | undefined): Field {
 function fieldsOf(message: Uint8Array, links: readonly PBLink[]): Field[] | undefined {
   const fields: Field[] = []
   try {
-    for (let at = 0, link = 0; at < message.length; ) {
+    for (let at = 0, link = 0; at < message.length;) {
       let dagSize: number | undefined
       if (message[at] === TAG.fileSize) dagSize = links.reduce((sum, { Tsize = 0 }) => sum + Tsize, 0)
       if (message[at] === TAG.blockSize) dagSize = links[link++]?.Tsize

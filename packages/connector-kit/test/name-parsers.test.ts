@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { base36 } from 'multiformats/bases/base36'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
@@ -9,8 +9,8 @@ import { type NamePath, parseNamePath } from '../src/names/path.ts'
 
 const PATH = '/ipfs/QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn'
 
-it('gives every spelling of a key the same root', () => {
-  fc.assert(
+it('gives every spelling of a key the same root', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 36, maxLength: 36 }), (bytes) => {
       const key = CID.createV1(0x72, identity.digest(bytes))
       const root = key.toString(base36)
@@ -33,9 +33,9 @@ it.each(['', 'k51mistyped', 'a..test', 'a.test?b', 'a.test&b', 'a.test/../b.test
   (name) => expect(() => parseNamePath(`/ipns/${name}`)).toThrow(expect.objectContaining({ code: 'BAD_REQUEST' })),
 )
 
-it('either refuses a name, or parses it to a stable root that needs no escaping', () => {
+it('either refuses a name, or parses it to a stable root that needs no escaping', async () => {
   const piece = fc.oneof(fc.domain(), fc.string({ unit: 'binary', maxLength: 2 }), fc.constantFrom(...'/.&%'))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 4 }), (pieces) => {
       let parsed: NamePath
       try {
@@ -50,11 +50,11 @@ it('either refuses a name, or parses it to a stable root that needs no escaping'
   )
 })
 
-it('finds a DNSLink among other records, however it is split', () => {
+it('finds a DNSLink among other records, however it is split', async () => {
   const link = `dnslink=${PATH}/a`
   const prefix = fc.constantFrom('', 'dnslink=', 'dnslink=/hyper/', 'dnslink=/ipfs/!', ` ${link}`, `${link}é`)
   const others = fc.array(fc.tuple(prefix, fc.string()))
-  fc.assert(
+  await fc.assert(
     fc.property(others, others, fc.nat(link.length), (before, after, at) => {
       expect(dnsLinkIn('host', [...before, [link.slice(0, at), link.slice(at)], ...after])).toBe(`${PATH}/a`)
       expect(() => dnsLinkIn('host', before)).toThrow('host has no DNSLink')

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import type { ReadAheadBuffer } from '@cluster/interface'
 import { allocateBuffer } from '@cluster/runtime/buffers'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 import { expect, it } from 'vitest'
@@ -89,7 +89,7 @@ it('yields every block in depth-first order, whatever the runs return and whenev
     ),
   }))
   const allowed = fc.constantFrom(0, MIB, Number.POSITIVE_INFINITY)
-  const property = fc.asyncProperty(tree, allowed, fc.nat(5), fc.nat(9), async (tree, allowed, lacking, releasing) => {
+  const property = fc.property(tree, allowed, fc.nat(5), fc.nat(9), async (tree, allowed, lacking, releasing) => {
     const { walk, plain, seen, inOrder } = sourceOf(tree, { allowed, lacksInRuns: (number) => number % lacking === 0 })
     const numbers: number[] = []
     for await (const number of walk()) if (numbers.push(number) % releasing === 0) seen.buffer?.release()

@@ -1,5 +1,5 @@
 import { writeErrorOf } from '@cluster/connector-kit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 
 const MESSAGES = [
@@ -13,8 +13,8 @@ const MESSAGES = [
   ['rename /ipfs/blocks/.temp/temp-1 /ipfs/blocks/QJ/CIQ.data: operation not permitted', 'IPFS_READ_ONLY'],
 ] as const
 
-it.each(MESSAGES)('recognizes a failed write after any prefix: %s', (message, code) => {
-  fc.assert(
+it.each(MESSAGES)('recognizes a failed write after any prefix: %s', async (message, code) => {
+  await fc.assert(
     fc.property(fc.string({ maxLength: 2_000, size: 'max' }), (prefix) => {
       const why = `${prefix}: ${message}`
       expect(writeErrorOf(why)).toMatchObject({ code, data: { why } })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { type DagNode, decodeNode, type Write } from '@cluster/crdt'
 import { type Pin, pinOf } from '@cluster/interface'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import golden from '../../crdt/test/golden/crdt.json' with { type: 'json' }
 import { CrdtFolder, CrdtState, importState } from '../src/index.ts'
@@ -42,7 +42,7 @@ test("after each of Go's recorded nodes, the pinset is the one that Go listed", 
 
 test("Go's recorded nodes give the same pinset in any order", () =>
   fc.assert(
-    fc.asyncProperty(fc.shuffledSubarray(recorded, { minLength: recorded.length }), (order) =>
+    fc.property(fc.shuffledSubarray(recorded, { minLength: recorded.length }), (order) =>
       using(undefined, async (state) => {
         for (const { node } of order) await state.apply((await state.store.merge([node])).changes)
         expect(await namesIn(state)).toEqual(recorded.at(-1)?.pinsetAfter)
@@ -164,7 +164,7 @@ describe('the former pins of an operation', () => {
         const found = await Promise.all(['add', 'change', 'remove', 'again'].map((id) => formerNames(state, id)))
         expect(found).toEqual([[], ['first'], ['moved'], []])
       })
-    await fc.assert(fc.asyncProperty(fc.shuffledSubarray(nodes, { minLength: nodes.length }), check), { numRuns: 20 })
+    await fc.assert(fc.property(fc.shuffledSubarray(nodes, { minLength: nodes.length }), check), { numRuns: 20 })
   })
 
   test('include a placeholder for a pin whose node is lost', async () => {

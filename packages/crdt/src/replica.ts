@@ -215,7 +215,7 @@ export class MerkleCrdt {
     // Let the calls of this turn join the first group.
     await undefined
     try {
-      for (let isBusy = true; isBusy; ) {
+      for (let isBusy = true; isBusy;) {
         if (this.#due.delete('repair')) await this.#repair()
         if (this.#due.delete('correct')) await this.#correct()
         const hasWritten = (this.#calls.length > 0 || this.#due.has('seal')) && (await this.#commitCalls())

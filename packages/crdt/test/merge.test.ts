@@ -1,5 +1,5 @@
 import { casesOf } from '@cluster/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { CrdtStore, type DagNode, encodeNode } from '../src/index.ts'
 import { expectedContent } from './model.ts'
@@ -38,7 +38,7 @@ test('any order, grouping and repetition of the same nodes gives the same conten
       fc.integer({ min: 1, max: 5 }),
     ),
   )
-  const property = fc.asyncProperty(delivery, async ([nodes, order, size]) => {
+  const property = fc.property(delivery, async ([nodes, order, size]) => {
     const store = await CrdtStore.open(newLevel())
     for (let at = 0; at < order.length; at += size) await store.merge(order.slice(at, at + size))
     expect(await contentOf(store)).toEqual(expectedContent(nodes))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   bytesOfKey,
@@ -53,12 +53,12 @@ const node = fc
   })
   .map(({ links, ...delta }) => encodeNode(links, delta))
 
-test('a node decodes to what was encoded', () => {
-  fc.assert(fc.property(node, (encoded) => void expect(decodeNode(encoded.bytes)).toEqual(encoded)))
+test('a node decodes to what was encoded', async () => {
+  await fc.assert(fc.property(node, (encoded) => void expect(decodeNode(encoded.bytes)).toEqual(encoded)))
 })
 
-test('a key decodes to its bytes, and no other text does', () => {
-  fc.assert(
+test('a key decodes to its bytes, and no other text does', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 1 }), (data) => void expect(bytesOfKey(keyOfBytes(data))).toEqual(data)),
   )
   for (const text of ['', '/', 'AA', '/aa', '/AB', '/AA=', '/AA/AA']) expect(bytesOfKey(text)).toBeUndefined()
@@ -67,7 +67,7 @@ test('a key decodes to its bytes, and no other text does', () => {
 test.each([
   ['node', node.map(({ bytes }) => bytes), (bytes: Uint8Array) => decodeNode(bytes).links],
   ['broadcast', fc.array(id, { minLength: 1 }).map(encodeBroadcast), decodeBroadcast],
-])('a corrupt %s is rejected with an error, or has valid links', (_, valid, decode) => {
+])('a corrupt %s is rejected with an error, or has valid links', async (_, valid, decode) => {
   const edits = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 4 })
   const property = fc.property(valid, edits, fc.nat(20), (original, changes, cut) => {
     const bytes = original.slice(0, Math.max(1, original.length - cut))
@@ -80,7 +80,7 @@ test.each([
     }
     return links.every((link) => /^[0-9a-f]{64}$/.test(link))
   })
-  fc.assert(property, { numRuns: 2_000 })
+  await fc.assert(property, { numRuns: 2_000 })
 })
 
 test('nodes and broadcasts are bounded', () => {

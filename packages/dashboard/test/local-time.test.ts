@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, expect, test, vi } from 'vitest'
 import { formatLocalTime, parseLocalTime } from '../src/page/local-time.ts'
 
@@ -11,9 +11,9 @@ test('a date alone is the start of that day in the local time zone', () => {
 
 test.each(['', 'T03:04'])('%j has no date, and so is no time', (text) => expect(parseLocalTime(text)).toBeUndefined())
 
-test('a formatted time is read back to the minute', () => {
+test('a formatted time is read back to the minute', async () => {
   vi.stubEnv('TZ', 'Asia/Tokyo')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(100_000_000), (minutes) => {
       expect(parseLocalTime(formatLocalTime(minutes * 60_000))).toBe(minutes * 60_000)
     }),

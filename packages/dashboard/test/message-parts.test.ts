@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { CONDITIONS } from '@cluster/interface/health'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { summarize } from '../src/page/error-summary.ts'
 import { MANUAL_TITLES, partsOf } from '../src/page/message-parts.ts'
@@ -17,9 +17,9 @@ test('code that a summary cuts off is still code', () => {
   expect(partsOf(summarize(`run \`${'x'.repeat(300)}\``).summary)[1]).toMatch(/^x+…$/)
 })
 
-test('a message loses nothing but backticks', () => {
+test('a message loses nothing but backticks', async () => {
   const plain = (text: string) => text.replaceAll('`', '')
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.string({ unit: fc.constantFrom(...'`a \n…') }),
       (text) => plain(partsOf(text).join('')) === plain(text),

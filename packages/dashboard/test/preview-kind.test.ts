@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { IMAGE_BYTES_MAX, PREVIEW_BYTES, previewKindOf } from '../src/page/preview-kind.ts'
 

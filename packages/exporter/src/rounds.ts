@@ -19,7 +19,7 @@ const bytesOf = <T>(items: readonly Item<T>[]): number => items.reduce((sum, { b
 
 function nextRound<T>(stack: Item<T>[]): Item<T>[] {
   const round: Item<T>[] = []
-  for (let reads = 0; reads < READS_PER_ROUND && round.length < LOOKAHEAD; ) {
+  for (let reads = 0; reads < READS_PER_ROUND && round.length < LOOKAHEAD;) {
     const item = stack.pop()
     if (item === undefined) break
     round.push(item)

@@ -138,7 +138,7 @@ export function partsOf({ cid: parent, data, links, unixFs }: UnixFsNode, start:
 /** Returns the values of a length-delimited field of a valid DAG-PB message. */
 export function fieldsOf(message: Uint8Array, field: number): Uint8Array[] {
   const found: Uint8Array[] = []
-  for (let at = 0; at < message.length; ) {
+  for (let at = 0; at < message.length;) {
     const [tag, tagBytes] = varint.decode(message, at)
     const [value, valueBytes] = varint.decode(message, at + tagBytes)
     const start = at + tagBytes + valueBytes

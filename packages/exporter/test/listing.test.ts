@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import * as dagPb from '@ipld/dag-pb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { UnixFS } from 'ipfs-unixfs'
 import type { CID } from 'multiformats/cid'
 import { expect, it } from 'vitest'
@@ -94,7 +94,7 @@ it('finds exactly the differences between directories of any layout', async () =
     const entries = Object.fromEntries(contents.flatMap((text, i) => (leaves[text] ? [[`n${i}`, leaves[text]]] : [])))
     return fanout === 0 ? directory(entries) : hamt(entries, fanout)
   }
-  const property = fc.asyncProperty(version, version, async (before, after) => {
+  const property = fc.property(version, version, async (before, after) => {
     const expected = Array.from({ length: 150 }, (_, i) => {
       const [a = '', b = ''] = [before[0][i], after[0][i]]
       return a === b ? [] : [`${a && b ? 'modified' : a ? 'removed' : 'added'} n${i}`]

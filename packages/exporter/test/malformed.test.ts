@@ -5,7 +5,7 @@ import { type AddSource, ClusterError } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { CarReader } from '@ipld/car'
 import * as dagPb from '@ipld/dag-pb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { UnixFS } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
@@ -35,11 +35,13 @@ const TELLING = [
   [0x38, 0x01, 0x38, 0x01],
 ].map((bytes) => Uint8Array.from(bytes))
 const garbages = fc
-  .infiniteStream(fc.oneof(fc.constantFrom(...TELLING), fc.uint8Array({ minLength: 4, maxLength: 4 })))
+  .iterator(fc.oneof(fc.constantFrom(...TELLING), fc.uint8Array({ minLength: 4, maxLength: 4 })), {
+    minLength: Infinity,
+  })
   .map(
     (stream): Garbage =>
       () =>
-        stream.next().value,
+        stream.next().value as Uint8Array,
   )
 const zeros: Garbage = () => new Uint8Array(4)
 
@@ -74,7 +76,7 @@ describe('a large file that 1.3.0 has stored malformed', () => {
     ['those of a trickle DAG', 9_000_000_200, { ...BALANCED, layout: 'trickle', maxFileLinks: 100 }],
   ])('is listed, and read at any offset, if it has lost %s', async (_, size, variant) => {
     const { store, right } = await largeFile(size, variant)
-    const property = fc.asyncProperty(garbages, fc.maxSafeNat(), async (garbage, at) => {
+    const property = fc.property(garbages, fc.maxSafeNat(), async (garbage, at) => {
       const root = await malform(store, right, garbage)
       expect(`${root}`).not.toBe(`${right}`)
       expect((await listed(store, root)).map(({ size, mode }) => [size, mode])).toEqual([[BigInt(size), undefined]])
@@ -178,7 +180,7 @@ describe('entries that 1.3.0 has stored with a date after 2038', () => {
 
   it('keep their content and modes, and lose only the date', async () => {
     const times = fc.record({ secs: fc.integer({ min: 0, max: 2 ** 31 - 1 }), nsecs: fc.constantFrom(0, 5) })
-    const property = fc.asyncProperty(times, garbages, async ({ secs, nsecs }, garbage) => {
+    const property = fc.property(times, garbages, async ({ secs, nsecs }, garbage) => {
       const store = new Store()
       const right = await folderOf(store, ...sourcesOf({ secs: secs + 2 ** 31, nsecs }))
       const root = await malform(store, right, garbage)
@@ -214,7 +216,7 @@ it.each<[string, Uint8Array, boolean]>([
   expect((await verify(store, cid)).malformed?.why.includes('not valid UnixFS') ?? false).toBe(isMalformed)
 })
 
-it('decodes any data without throwing', () => {
+it('decodes any data without throwing', async () => {
   const Hash = CID.parse('bafkqaaa')
   const links = fc.array(fc.constantFrom(0, 2 ** 31, 2 ** 35).map((Tsize) => ({ Hash, Tsize })))
   const bytes = fc.array(fc.constantFrom(0, 1, 2, 6, 11, 0x08, 0x12, 0x15, 0x18, 0x20, 0x42, 0x80, 0xff))
@@ -222,5 +224,5 @@ it('decodes any data without throwing', () => {
     const lostSizes = unixFsOf({ Data: Uint8Array.of(0x08, 0x02, ...rest), Links })?.lostSizes ?? []
     expect(lostSizes.every((i) => i < Links.length)).toBe(true)
   })
-  fc.assert(property, { numRuns: 2_000 })
+  await fc.assert(property, { numRuns: 2_000 })
 })

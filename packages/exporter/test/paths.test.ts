@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { createImporter } from '@cluster/importer'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { UnixFS } from 'ipfs-unixfs'
 import { walkPath } from 'ipfs-unixfs-exporter'
 import type { CID } from 'multiformats/cid'
@@ -11,7 +11,7 @@ import { blocks, directory, document, get, leaf } from './blocks.ts'
 it('finds each name of any directory, and no other', async () => {
   const name = fc.string({ unit: 'grapheme', minLength: 1 }).filter((text) => !text.includes('/'))
   await fc.assert(
-    fc.asyncProperty(fc.uniqueArray(name, { minLength: 1, maxLength: 5 }), async ([absent, ...names]) => {
+    fc.property(fc.uniqueArray(name, { minLength: 1, maxLength: 5 }), async ([absent, ...names]) => {
       const root = directory(Object.fromEntries(names.map((one) => [one, leaf(one)])))
       for (const one of names) expect((await resolvePath(get, `/ipfs/${root}/${one}`)).cid.equals(leaf(one))).toBe(true)
       await expect(resolvePath(get, `/ipfs/${root}/${absent}`)).rejects.toMatchObject({ code: 'PATH_NOT_FOUND' })

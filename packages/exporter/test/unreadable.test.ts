@@ -24,7 +24,7 @@ async function entriesIn(archive: AsyncIterable<Uint8Array>) {
   const tar = Buffer.concat(await Array.fromAsync(archive))
   const entries: string[] = []
   let longTarget = ''
-  for (let at = 0; at < tar.length - 1024; ) {
+  for (let at = 0; at < tar.length - 1024;) {
     const { type, path = '', size = 0, linkpath } = new Header(tar, at)
     const content = tar.toString('latin1', at + 512, at + 512 + size)
     const isLong = type === 'NextFileHasLongLinkpath'

@@ -1,5 +1,5 @@
 import { validateHeaderName, validateHeaderValue } from 'node:http'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { checkHeaders } from '../src/check-headers.ts'
 import { headersFor, parseHeaders } from '../src/headers/rules.ts'
@@ -99,10 +99,10 @@ it('bounds the file, its rules and their result', () => {
   expect(applied(`/*\n A: ${':splat'.repeat(33)}`)).toBeUndefined()
 })
 
-it('yields only valid headers for any file and path', () => {
+it('yields only valid headers for any file and path', async () => {
   const text = fc.string({ unit: 'binary', maxLength: 3 })
   const word = fc.constantFrom('\n/', '\nhttps://', '*', ':splat', '\n X: ', '\n! X', '%', '%F0%9F', '\r', '\0', ';')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(word, word, text)), fc.array(text), (words, names) => {
       const { rules } = parseHeaders(Buffer.from(`/*\n A: :splat\n B: ${words.join('')}`))
       const headers = headersFor(rules, 'a.example', names)

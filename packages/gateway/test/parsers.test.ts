@@ -1,7 +1,7 @@
 import { validateHeaderValue } from 'node:http'
 import { brotliCompressSync } from 'node:zlib'
 import { isClusterError } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { isEncoded } from '../src/codings.ts'
 import { sniffType } from '../src/media-type.ts'
@@ -17,14 +17,14 @@ const name = fc
   .filter((text) => !text.includes('/') && !['', '.', '..'].includes(text))
 
 describe('a request', () => {
-  it('has the names that were encoded in its path', () => {
-    fc.assert(fc.property(fc.array(name), (names) => void expect(namesOf(encodePath(names))).toEqual(names)))
+  it('has the names that were encoded in its path', async () => {
+    await fc.assert(fc.property(fc.array(name), (names) => void expect(namesOf(encodePath(names))).toEqual(names)))
   })
 
-  it('is refused, or has a plain host and plain names', () => {
+  it('is refused, or has a plain host and plain names', async () => {
     const target = textOf('/', '.', '%2e', '%2F', '%', '%ff', 'a', '?', '#', 'http://', '\\')
     const host = textOf('a', 'B', '.', ':', '80', '/', '@', '[', ']', '-', ',')
-    fc.assert(
+    await fc.assert(
       fc.property(target, fc.oneof(host, fc.domain()), fc.string(), (target, host, accept) => {
         try {
           const request = parseRequest(target, { host, accept }, false)
@@ -79,9 +79,9 @@ describe('_redirects', () => {
     expect(apply(text, namesOf(path))).toEqual(expected)
   })
 
-  it('gives a valid header for any file and path', () => {
+  it('gives a valid header for any file and path', async () => {
     const field = textOf('/', ':a', ':splat', '*', 'é', '%', '\ud800', '\0', '?', '#', '\r')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom('/*', '/:a/*'), field, fc.array(name, { minLength: 1 }), (from, to, names) => {
         const parsed = parseRedirects(`${from} /${to}`)
         if (parsed.problem === undefined)
@@ -91,18 +91,18 @@ describe('_redirects', () => {
     )
   })
 
-  it('never lets a visitor choose the host', () => {
-    fc.assert(
+  it('never lets a visitor choose the host', async () => {
+    await fc.assert(
       fc.property(fc.array(name, { minLength: 1 }), fc.constantFrom('/:splat', '/:splat/:a', '/:a'), (names, to) => {
         expect(new URL(apply(`/:a/* ${to}`, names) ?? '', 'http://site.example').host).toBe('site.example')
       }),
     )
   })
 
-  it('reads the same rules in any encoding and with any line ends', () => {
+  it('reads the same rules in any encoding and with any line ends', async () => {
     const word = fc.constantFrom('/é', '/*', '301!', '# a', 'a=:b', 'https://a.example/', 'Language=de', '')
     const line = fc.array(word, { maxLength: 4 }).map((words) => words.join(' '))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(line), fc.constantFrom('\r', '\r\n'), (lines, end) => {
         const text = `\ufeff${lines.join(end)}`
         for (const bytes of [Buffer.from(text), Buffer.from(text, 'utf16le'), Buffer.from(text, 'utf16le').swap16()])
@@ -111,9 +111,9 @@ describe('_redirects', () => {
     )
   })
 
-  it('never lets the query choose the host, or leave the directory of the destination', () => {
+  it('never lets the query choose the host, or leave the directory of the destination', async () => {
     const { rules = [] } = parseRedirects('/ a=:a /:a\n/ b=:b /open/:b 200')
-    fc.assert(
+    await fc.assert(
       fc.property(textOf('/', '..', '\\', '%2e', '%2F', '%5C', 'a.example', '%09', '%ff'), (value) => {
         const to = (name: string) => applyRules(rules, [], parseRequest(`/?${name}=${value}`, { host: 'h' }, false))?.to
         expect(new URL(to('a') ?? '', 'http://site.example').host).toBe('site.example')
@@ -129,15 +129,12 @@ describe('_redirects', () => {
 
 it('gives any bytes a media type', async () => {
   await fc.assert(
-    fc.asyncProperty(
-      fc.uint8Array(),
-      async (head) => void expect(await sniffType(head, head.length)).toMatch(/^\w+\/\w/),
-    ),
+    fc.property(fc.uint8Array(), async (head) => void expect(await sniffType(head, head.length)).toMatch(/^\w+\/\w/)),
   )
 })
 
-it('tells Brotli, which has no signature, from the text that it holds', () => {
-  fc.assert(
+it('tells Brotli, which has no signature, from the text that it holds', async () => {
+  await fc.assert(
     fc.property(fc.string({ minLength: 1, maxLength: 200 }), (text) => {
       expect([isEncoded('br', brotliCompressSync(text)), isEncoded('br', Buffer.from(text))]).toEqual([true, false])
     }),

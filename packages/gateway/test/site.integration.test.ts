@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
 import { checkRedirects } from '../src/check-redirects.ts'
@@ -351,8 +351,8 @@ describe('an unsupported rule', () => {
     expect(await seen('/route', headers)).toBe('200 home')
   })
 
-  it('never disables the next rule', () => {
-    fc.assert(
+  it('never disables the next rule', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom('/other', 'https://'), fc.string(), (from, rest) => {
         expect(applyRules(parseRedirects(`${from}${rest}\n/a /b`).rules ?? [], ['a'])?.to).toBe('/b')
       }),

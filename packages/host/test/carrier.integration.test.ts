@@ -7,7 +7,7 @@ import { allocateBuffer, releaseBuffer } from '@cluster/runtime/buffers'
 import { eventually, SlowLink, TestAuthority } from '@cluster/testkit'
 import type { Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { REPORT_MS } from '../src/carrier/progress.ts'
 import { acceptTls, dialTls, TICKET_BYTES } from '../src/carrier/tls.ts'
@@ -141,7 +141,7 @@ describe('a carried stream', () => {
       await Promise.all([once(to, 'remoteCloseWrite'), transfer(from, to, size, size), from.close()])
     }
     await fc.assert(
-      fc.asyncProperty(sizes, sizes, fc.boolean(), async (out, back, isReversed) => {
+      fc.property(sizes, sizes, fc.boolean(), async (out, back, isReversed) => {
         const [near, far] = await (isReversed ? open(listener, dialer) : open())
         await Promise.all([sendAndClose(near, far, out), sendAndClose(far, near, back)])
         await eventually(() => expect([near.status, far.status]).toEqual(['closed', 'closed']))

@@ -84,7 +84,7 @@ async function transfer(size: number, ping: () => Promise<number>): Promise<void
   const pace = paceOf(ping, () => send())
   let left = size
   const send = () => {
-    for (let room = 1; left > 0 && room > 0; ) {
+    for (let room = 1; left > 0 && room > 0;) {
       room = Math.min(left, FRAME, pace.roomFor(STREAM, left))
       if (room > 0) pace.sent(STREAM, room)
       left -= room

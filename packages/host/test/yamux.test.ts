@@ -2,7 +2,7 @@ import { yamux } from '@chainsafe/libp2p-yamux'
 import { eventually } from '@cluster/testkit'
 import type { Stream, StreamMuxer } from '@libp2p/interface'
 import { multiaddrConnectionPair } from '@libp2p/utils'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { FrameScheduler } from '../src/yamux/frame-scheduler.ts'
 import {
@@ -28,25 +28,29 @@ const grant = (stream: number, length: number, flags = 0): Frame =>
   frameOf({ type: WINDOW_UPDATE, flags, stream, length })
 const headerOf = ({ type, flags, stream, length }: Header): Header => ({ type, flags, stream, length })
 
-it('headers are found at any chunk boundary', () => {
+it('headers are found at any chunk boundary', async () => {
   const number = fc.nat(2 ** 32 - 1)
   const frame = fc.oneof(
     fc.tuple(number, fc.nat(40), fc.nat(15)).map((args) => data(...args)),
     fc.tuple(number, number, fc.nat(15)).map((args) => grant(...args)),
   )
-  fc.assert(
-    fc.property(fc.array(frame), fc.infiniteStream(fc.integer({ min: 1, max: 60 })), (frames, sizes) => {
-      const all = Buffer.concat(frames.map(({ bytes }) => bytes.subarray()))
-      const found: Header[] = []
-      const reader = new HeaderReader((header) => found.push(header))
-      for (let rest = all; rest.length > 0; ) {
-        const size = Number(sizes.next().value)
-        reader.read(rest.subarray(0, size))
-        rest = rest.subarray(size)
-      }
-      expect(found).toEqual(frames.map(headerOf))
-      expect(frames.map(({ bytes }) => headerOf(parseFrame(bytes)))).toEqual(found)
-    }),
+  await fc.assert(
+    fc.property(
+      fc.array(frame),
+      fc.iterator(fc.integer({ min: 1, max: 60 }), { minLength: Infinity }),
+      (frames, sizes) => {
+        const all = Buffer.concat(frames.map(({ bytes }) => bytes.subarray()))
+        const found: Header[] = []
+        const reader = new HeaderReader((header) => found.push(header))
+        for (let rest = all; rest.length > 0;) {
+          const size = Number(sizes.next().value)
+          reader.read(rest.subarray(0, size))
+          rest = rest.subarray(size)
+        }
+        expect(found).toEqual(frames.map(headerOf))
+        expect(frames.map(({ bytes }) => headerOf(parseFrame(bytes)))).toEqual(found)
+      },
+    ),
   )
 })
 

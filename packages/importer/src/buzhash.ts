@@ -20,7 +20,7 @@ export async function* buzhash(source: AsyncIterable<Uint8Array>): AsyncIterable
     filled -= end
   }
   for await (const piece of source)
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       const part = piece.subarray(at, at + MAX - filled)
       buffer.set(part, filled)
       filled += part.length

@@ -14,7 +14,7 @@ const random = new SeededRandom(42)
 /** Seeded random bytes that include runs of equal values, so that the content-defined chunkers hit every case. */
 const bytes = (length: number): Uint8Array => {
   const data = new Uint8Array(length)
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const run = random.int(1, 4000)
     const value = random.chance(0.2) ? random.int(0, 255) : undefined
     for (let i = 0; i < run && at < length; i++, at++) data[at] = value ?? (random.next() * 256) | 0

@@ -7,8 +7,7 @@ import type { AbortOptions } from './runtime.ts'
  * `blog` or `blog.alice`. Both are in lower case, without a port or a final dot.
  */
 export type SiteAddress =
-  | { readonly host: string; readonly subdomain?: undefined }
-  | { readonly subdomain: string; readonly host?: undefined }
+  { readonly host: string; readonly subdomain?: undefined } | { readonly subdomain: string; readonly host?: undefined }
 
 /** Returns a block that has been checked against its CID. */
 export interface BlockReader {

@@ -69,7 +69,7 @@ export class ObjectReader {
   }
 
   *#read(chunk: Uint8Array): Generator<ReadObject> {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (this.#size === 0) at = this.#skipBetween(chunk, at)
       const whole = this.#size === 0 ? this.#wholeLine(chunk, at) : undefined
       if (whole !== undefined) {

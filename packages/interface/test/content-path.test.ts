@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { cidIn, contentPath, takedownPathInUrl } from '../src/content-path.ts'
 
@@ -53,7 +53,7 @@ describe('pasted input', () => {
     expect(contentPath(text)).toBe(path)
   })
 
-  it('is a CID if it has no subpath', () => {
+  it('is a CID if it has no subpath', async () => {
     const before = fc.constantFrom('', '/ipfs/', 'ipfs://', 'https://ipfs.io/ipfs/')
     const space = fc.string({ unit: fc.constantFrom(...SPACES), maxLength: 3 })
     const marks = fc.constantFrom(
@@ -66,7 +66,7 @@ describe('pasted input', () => {
       ['„', '“'],
       ['(', ')'],
     )
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(V0, V1),
         before,
@@ -95,14 +95,14 @@ describe('a URL', () => {
   const encoded = (path: readonly string[]) => path.map(encodeURIComponent).join('/')
   const withoutSlash = (path: string | undefined) => path?.replace(/\/$/, '')
 
-  it('gives the same names in every form, even if its path is read again', () => {
+  it('gives the same names in every form, even if its path is read again', async () => {
     const start = fc.constantFrom(
       `ipfs://${V1}`,
       `dweb:/ipfs/${V1}`,
       `https://gateway.ipfs.example.org/ipfs/${V1}`,
       `http://${V1}.ipfs.localhost:8080`,
     )
-    fc.assert(
+    await fc.assert(
       fc.property(start, names, end, (root, path, suffix) => {
         const once = contentPath(`${root}/${encoded(path)}${suffix}`)
         expect(withoutSlash(once)).toBe(`/ipfs/${V1}/${path.join('/')}`)
@@ -111,8 +111,8 @@ describe('a URL', () => {
     )
   })
 
-  it('gives the domain that a gateway has inlined', () => {
-    fc.assert(
+  it('gives the domain that a gateway has inlined', async () => {
+    await fc.assert(
       fc.property(fc.domain(), fc.domain(), (domain, gateway) => {
         const label = domain.replaceAll('-', '--').replaceAll('.', '-')
         expect(contentPath(`https://${label}.ipns.${gateway}`)).toBe(`/ipns/${domain}`)
@@ -120,9 +120,9 @@ describe('a URL', () => {
     )
   })
 
-  it('of a site is a takedown of its host, whatever the domain is called', () => {
+  it('of a site is a takedown of its host, whatever the domain is called', async () => {
     const host = fc.constantFrom('blog.ipfs.example.org', 'blog.ipns.example.org', 'ipfs.example.org', 'my-host')
-    fc.assert(
+    await fc.assert(
       fc.property(host, names, end, (site, path, suffix) => {
         const url = `https://${site.toUpperCase()}:8443/${encoded(path)}${suffix}`
         expect(withoutSlash(takedownPathInUrl(url))).toBe(`/ipns/${site}/${path.join('/')}`)
@@ -141,9 +141,9 @@ describe('a URL', () => {
     expect(takedownPathInUrl(url)).toBe(path)
   })
 
-  it('that is malformed gives a path or nothing', () => {
+  it('that is malformed gives a path or nothing', async () => {
     const part = fc.oneof(fc.constantFrom('https://', 'ipfs://', '.ipfs.', '.ipns.', '/ipns/', '@', '/', V1), piece)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part), (parts) => {
         for (const read of [contentPath, takedownPathInUrl]) expect(read(parts.join('')) ?? '/').toMatch(/^\//)
       }),

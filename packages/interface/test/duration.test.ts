@@ -1,5 +1,5 @@
 import { formatGoDuration, goDuration, parseDuration, parseGoDuration } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 describe('Go durations', () => {
@@ -46,8 +46,8 @@ describe('Go durations', () => {
     expect(parseGoDuration(text)).toBe(ms)
   })
 
-  it('may have days of 24 hours, in flags and in files', () => {
-    fc.assert(
+  it('may have days of 24 hours, in flags and in files', async () => {
+    await fc.assert(
       fc.property(fc.nat(10_000), fc.nat(100), (days, hours) => {
         const ms = (days * 24 + hours) * 3_600_000
         expect([parseDuration(`${days}d${hours}h`), goDuration.parse(`${hours}h${days}d`)]).toEqual([ms, ms])

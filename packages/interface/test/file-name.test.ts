@@ -1,8 +1,8 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { decodeFileName, encodeFileName } from '../src/file-name.ts'
 
-it('any bytes survive as a file name', () => {
+it('any bytes survive as a file name', async () => {
   const edges = fc.constantFrom(
     0x41,
     0x80,
@@ -25,7 +25,7 @@ it('any bytes survive as a file name', () => {
     fc.uint8Array(),
     fc.array(edges).map((bytes) => Uint8Array.from(bytes)),
   )
-  fc.assert(fc.property(names, (bytes) => void expect(encodeFileName(decodeFileName(bytes))).toEqual(bytes)))
+  await fc.assert(fc.property(names, (bytes) => void expect(encodeFileName(decodeFileName(bytes))).toEqual(bytes)))
 })
 
 it('only the bytes that are not UTF-8 are escaped', () => {

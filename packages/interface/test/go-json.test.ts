@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { jsonFloat } from '../src/go-json.ts'
 import { jsonMap, jsonString, pinOf, storedPinJson } from '../src/index.ts'
@@ -12,8 +12,8 @@ describe('strings', () => {
     expect(jsonString('a\ud800b')).toBe('"a\ufffdb"')
   })
 
-  test('round-trip for any input', () => {
-    fc.assert(
+  test('round-trip for any input', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         const json = jsonString(text)
         expect(JSON.parse(json)).toBe(text)

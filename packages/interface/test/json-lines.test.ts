@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { jsonLines } from '../src/json-lines.ts'
 
@@ -9,7 +9,7 @@ const read = async (...chunks: Uint8Array[]) =>
 it('reads the same values wherever the input is split, even inside a character', async () => {
   const values = fc.array(fc.string({ unit: 'grapheme' }))
   await fc.assert(
-    fc.asyncProperty(values, fc.constantFrom('\n', '\r\n', '\n \n'), fc.nat(9), async (values, end, size) => {
+    fc.property(values, fc.constantFrom('\n', '\r\n', '\n \n'), fc.nat(9), async (values, end, size) => {
       const bytes = Buffer.from(values.map((value) => JSON.stringify(value)).join(end))
       const length = Math.ceil(bytes.length / (size + 1))
       const chunks = Array.from({ length }, (_, i) => bytes.subarray(i * (size + 1), (i + 1) * (size + 1)))

@@ -3,12 +3,12 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 beforeEach(() => void vi.resetModules())
 afterEach(() => void vi.unstubAllGlobals())
 
-it.each(['20.20.2', '24.13.9'])('fails on import in Node %s', async (node) => {
+it.each(['20.20.2', '24.21.0'])('fails on import in Node %s', async (node) => {
   vi.stubGlobal('process', { versions: { node } })
-  await expect(import('../src/node-version.ts')).rejects.toThrow(`requires Node 24.14 or newer (found ${node})`)
+  await expect(import('../src/node-version.ts')).rejects.toThrow(`requires Node 26 or newer (found ${node})`)
 })
 
-it.each(['24.14.0', '26.0.0'])('loads in Node %s', async (node) => {
+it.each(['26.0.0', '27.1.0'])('loads in Node %s', async (node) => {
   vi.stubGlobal('process', { versions: { node } })
   await expect(import('../src/node-version.ts')).resolves.toBeDefined()
 })

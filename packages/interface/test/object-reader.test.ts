@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { ObjectReader, type ReadObject } from '../src/object-reader.ts'
 
@@ -51,10 +51,10 @@ test('a large object with few values is read, whatever its strings contain', () 
   expect(valuesOf(read(`${JSON.stringify({ metadata })}\n{}\n`))).toEqual([{ metadata }, {}])
 })
 
-test('objects round-trip with any formatting and chunking', () => {
+test('objects round-trip with any formatting and chunking', async () => {
   const objects = fc.array(fc.dictionary(fc.string(), fc.jsonValue()), { maxLength: 5 })
   const indent = fc.constantFrom(undefined, 2, '\t')
-  fc.assert(
+  await fc.assert(
     fc.property(objects, indent, fc.nat(20), fc.boolean(), (values, space, size, asArray) => {
       const texts = values.map((value) => JSON.stringify(value, undefined, space))
       const text = asArray ? `[${texts.join(',')}]` : texts.join(space === 2 ? '\n' : '')
@@ -63,9 +63,9 @@ test('objects round-trip with any formatting and chunking', () => {
   )
 })
 
-test('the chunks make no difference, even to invalid input', () => {
+test('the chunks make no difference, even to invalid input', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'{}[]",:\\\n\r 1ü', '{"a":1}', '{"a":1}\n'), maxLength: 30 })
-  fc.assert(
+  await fc.assert(
     fc.property(text, fc.nat(10), fc.constantFrom(10, 1_000), (text, size, limit) => {
       expect(read(text, size + 1, new ObjectReader({ limit }))).toEqual(read(text, 1_000, new ObjectReader({ limit })))
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { findPeer, hasPeerIdForm, isClusterError, type NamedPeer } from '../src/index.ts'
 
@@ -64,9 +64,9 @@ it('takes no truncated ID for a full one', () => {
   for (let length = 0; length < A.length; length++) expect(hasPeerIdForm(A.slice(0, length))).toBe(false)
 })
 
-it('returns a peer only if no other one matches', () => {
+it('returns a peer only if no other one matches', async () => {
   const word = fc.oneof(fc.string(), fc.constantFrom('a', 'b', '12D3KooWFj', '12D3KooWPw', '12D3KooWPwrYNjH'))
-  fc.assert(
+  await fc.assert(
     fc.property(word, fc.array(word, { minLength: 3, maxLength: 3 }), (text, names) => {
       const peers = [A, B, C].map((id, i) => peer(id, names[i]))
       const matching = peers.filter(({ id, peername }) => peername === text || (text.length > 9 && id.startsWith(text)))

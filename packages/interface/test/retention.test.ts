@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   BACKUP_RETENTION,
@@ -44,10 +44,10 @@ const YEAR = after(nights(0, 400))
 const lost = (before: readonly Version[], now: readonly Version[]) => before.filter((each) => !now.includes(each))
 
 describe('a policy', () => {
-  it('reads back from its text', () => {
+  it('reads back from its text', async () => {
     const count = fc.integer({ min: 1, max: 15 })
     const counts = { last: count, hourly: count, daily: count, weekly: count, monthly: count, yearly: count }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.record(counts, { requiredKeys: ['last'] }), (policy) => {
         expect(parseRetention(retentionText(policy))).toEqual(policy)
       }),
@@ -122,7 +122,7 @@ describe('the default policy', () => {
     expect(lost(year, after(nights(400, 60), year, { metadata: { ...metadata, [PinKey.loss]: 'all' } }))).toEqual([])
   })
 
-  it('loses nothing more to two nights with a wrong clock than to two right ones', () => {
+  it('loses nothing more to two nights with a wrong clock than to two right ones', async () => {
     const jumps = fc.oneof(fc.integer({ min: -20_000, max: -3 }), fc.integer({ min: 3, max: 20_000 }))
     const property = fc.property(fc.nat(40), jumps, fc.integer({ min: 1, max: 2 }), (start, days, count) => {
       let right = after(nights(400, start), YEAR)
@@ -135,7 +135,7 @@ describe('the default policy', () => {
         expect(right.map(dateOf).filter((each) => old.has(each) && !kept.includes(each))).toEqual([])
       }
     })
-    fc.assert(property, { numRuns: 25 })
+    await fc.assert(property, { numRuns: 25 })
   })
 
   it.each([-9_000, 9_000])('forgets a version that was dated %i days off', (days) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { backupLineOf, backupLinesOf, type StoppedBackup, stoppedBackupOf } from '../src/health/index.ts'
 import { PinKey } from '../src/index.ts'
@@ -68,10 +68,10 @@ const STOPPED: StoppedBackup = {
   isAhead: false,
 }
 
-it('no name, source or number gives a long line, a control character or an error', () => {
+it('no name, source or number gives a long line, a control character or an error', async () => {
   const unit = fc.oneof(fc.constantFrom(...'\n\r\t\x1b\x9b\u202e\u2028"'), fc.string({ unit: 'binary', maxLength: 1 }))
   const [text, number] = [fc.string({ unit, maxLength: 2_000, size: 'max' }), fc.integer({ min: 1, max: 1e15 })]
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record({ name: text, source: text, everyMs: number, lastMs: number }), (chosen) => {
       const { summary, instance } = backupLineOf({ ...STOPPED, ...chosen })
       expect(summary + instance).toMatch(/^[^\p{Cc}\p{Cs}\p{Bidi_Control}\u2028]{1,2000}$/u)

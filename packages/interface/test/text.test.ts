@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeLossy, decodeText, Utf8Stream } from '../src/text.ts'
 
@@ -27,9 +27,9 @@ describe('decodeText', () => {
   })
 })
 
-it('the result does not depend on chunking', () => {
+it('the result does not depend on chunking', async () => {
   const encode = { utf8: Buffer.from, utf16le: (text: string) => Buffer.from(text, 'utf16le'), utf16be }
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.json(),
       fc.constantFrom('utf8' as const, 'utf16le' as const, 'utf16be' as const),

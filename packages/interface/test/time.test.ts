@@ -1,11 +1,11 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, test } from 'vitest'
 import { formatTime, isUnsetTime, millisOf, nanosOf, parseTime } from '../src/time.ts'
 
-test('formatting matches Date for days in any order, and round-trips', () => {
+test('formatting matches Date for days in any order, and round-trips', async () => {
   const seconds = fc.integer({ min: -62_135_596_799, max: 253_402_300_799 })
   const fraction = fc.constantFrom('', '.1', '.123456789', '.00000001', '.5')
-  fc.assert(
+  await fc.assert(
     fc.property(seconds, fraction, (second, rest) => {
       const text = `${new Date(second * 1_000).toISOString().slice(0, 19)}${rest}Z`
       const nanos = BigInt(second) * 1_000_000_000n + BigInt(rest.slice(1).padEnd(9, '0'))

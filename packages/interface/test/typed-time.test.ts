@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, expect, it, vi } from 'vitest'
 import { pinReader } from '../src/pin-reader.ts'
 import { nanosOf, parseTime, parseTypedTime } from '../src/time.ts'
@@ -23,9 +23,9 @@ it.each(['2026-02-29', '2026-13-01', '2026-12-00', '2026-12-01 24:00', '2026-12-
   (text) => expect([parseTypedTime(text, 'utc'), parseTypedTime(text, 'local')]).toEqual([undefined, undefined]),
 )
 
-it('reads every date and minute in UTC, which the parser of stored times refuses', () => {
+it('reads every date and minute in UTC, which the parser of stored times refuses', async () => {
   const dates = fc.date({ min: new Date('0002-01-01'), max: new Date('9999-12-31'), noInvalidDate: true })
-  fc.assert(
+  await fc.assert(
     fc.property(dates, fc.constantFrom(10, 16), (date, length) => {
       const iso = date.toISOString().slice(0, length)
       const text = iso.replace('T', ' ')

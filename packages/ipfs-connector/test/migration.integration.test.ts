@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { rawBlock } from '@cluster/ipfs-connector/testing'
 import { eventually, MemoryLogger, NEEDS_ROOT, VirtualClock } from '@cluster/testkit'
 import { ClassicLevel } from 'classic-level'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished } from 'vitest'
 import { Repo } from '../src/embedded/repo.ts'
 import { keyBetween } from '../src/embedded/store/database.ts'
@@ -106,9 +106,9 @@ it('releases before 1.1.0, which would not find the blocks, cannot open the repo
   await expect(sizeAsFormat1(folder)).rejects.toMatchObject({ code: 'LEVEL_DECODE_ERROR' })
 })
 
-it('a large compaction is divided at a key within its range', () => {
+it('a large compaction is divided at a key within its range', async () => {
   expect(keyBetween('!blocks!EiA', '!blocks!EiC')).toMatch(/^!blocks!EiB/)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), fc.string(), (a, b) => {
       const [low = '', high = ''] = [a, b].sort()
       const key = keyBetween(low, high)

@@ -1,6 +1,6 @@
 import { type NameSource, resolveName } from '@cluster/connector-kit'
 import { rawBlock } from '@cluster/connector-kit/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { bestRecord } from '../src/embedded/name-record.ts'
 import { newName } from './name-servers.ts'
@@ -38,7 +38,7 @@ it('is not misled by any corruption of an answer', async () => {
   const [older, newer] = [await sign(`/ipfs/${A}`, 1n), await sign(`/ipfs/${B}`, 2n)]
   const changed = fc.tuple(fc.nat(older.length - 1), fc.nat(255)).map(([at, byte]) => older.with(at, byte))
   await fc.assert(
-    fc.asyncProperty(fc.oneof(changed, fc.uint8Array()), async (corrupt) => {
+    fc.property(fc.oneof(changed, fc.uint8Array()), async (corrupt) => {
       expect(await among(corrupt, newer)).toEqual({ cid: B, records: [{ key, sequence: 2n }] })
     }),
   )

@@ -2,7 +2,7 @@ import { keyOf } from '@cluster/connector-kit'
 import { rawBlock } from '@cluster/ipfs-connector/testing'
 import { casesOf } from '@cluster/testkit'
 import * as dagPb from '@ipld/dag-pb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { expect, it } from 'vitest'
 import { isDagPbLeaf } from '../src/embedded/store/block-store.ts'
@@ -33,7 +33,7 @@ const packs = fc.array(fc.oneof(small, large, nestedPack), { minLength: 1 }).map
 
 it('lists the records of a pack, but not those of a pack that is stored in it', () =>
   fc.assert(
-    fc.asyncProperty(packs, async ({ bytes, records }) => {
+    fc.property(packs, async ({ bytes, records }) => {
       expect(await list(bytes)).toEqual({ records, isWhole: true })
     }),
     { numRuns: casesOf(100) },
@@ -41,25 +41,19 @@ it('lists the records of a pack, but not those of a pack that is stored in it', 
 
 it('a corrupt byte in a header costs only that record', () =>
   fc.assert(
-    fc.asyncProperty(
-      packs,
-      fc.nat(),
-      fc.nat(),
-      fc.integer({ min: 1, max: 255 }),
-      async ({ bytes, records }, i, j, bits) => {
-        const [hit] = records.splice(i % records.length, 1)
-        if (hit === undefined) throw new RangeError('a pack has a record')
-        const at = startOf(hit) + (j % headerBytesOf(hit.key))
-        bytes.writeUInt8(bytes.readUInt8(at) ^ bits, at)
-        expect(await list(bytes)).toEqual({ records, isWhole: false })
-      },
-    ),
+    fc.property(packs, fc.nat(), fc.nat(), fc.integer({ min: 1, max: 255 }), async ({ bytes, records }, i, j, bits) => {
+      const [hit] = records.splice(i % records.length, 1)
+      if (hit === undefined) throw new RangeError('a pack has a record')
+      const at = startOf(hit) + (j % headerBytesOf(hit.key))
+      bytes.writeUInt8(bytes.readUInt8(at) ^ bits, at)
+      expect(await list(bytes)).toEqual({ records, isWhole: false })
+    }),
     { numRuns: casesOf(100) },
   ))
 
 it('a pack that is cut off has the records before the cut', () =>
   fc.assert(
-    fc.asyncProperty(packs, fc.nat(), async ({ bytes, records }, n) => {
+    fc.property(packs, fc.nat(), async ({ bytes, records }, n) => {
       const cut = n % bytes.length
       expect((await list(bytes.subarray(0, cut))).records).toEqual(records.filter((record) => endOf(record) <= cut))
     }),

@@ -8,7 +8,7 @@ import * as dagCbor from '@ipld/dag-cbor'
 import * as dagJson from '@ipld/dag-json'
 import { blake2b } from '@noble/hashes/blake2.js'
 import { blake3 } from '@noble/hashes/blake3.js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -196,15 +196,15 @@ describe('links', () => {
   }))
   const found = (codec: number, data: Uint8Array) => linksOf(CID.parse(blockOf(codec, data).cid), data).map(String)
 
-  it.each([dagCbor, dagJson])('in $name survive a round trip', ({ code, encode }) => {
-    fc.assert(
+  it.each([dagCbor, dagJson])('in $name survive a round trip', async ({ code, encode }) => {
+    await fc.assert(
       fc.property(values, ([value, links]) => void expect(found(code, encode(value))).toEqual(links.map(String))),
     )
   })
 
-  it('in dag-json exclude maps with keys other than "/"', () => {
+  it('in dag-json exclude maps with keys other than "/"', async () => {
     const keys = fc.string().filter((key) => key !== '/')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), cids.map(String)), keys, cids, (text, key, link) => {
         const data = Buffer.from(JSON.stringify({ '/': text, [key]: { '/': String(link) } }))
         expect(found(CODECS.dagJson, data)).toEqual([String(link)])
@@ -212,8 +212,8 @@ describe('links', () => {
     )
   })
 
-  it('in dag-jose are the payload of a signature; an encrypted message has none', () => {
-    fc.assert(
+  it('in dag-jose are the payload of a signature; an encrypted message has none', async () => {
+    await fc.assert(
       fc.property(cids, (cid) => {
         expect(found(CODECS.dagJose, joseOver({ cid: String(cid), data: DATA }).data)).toEqual([String(cid)])
         expect(found(CODECS.dagJose, dagCbor.encode({ ciphertext: cid.bytes }))).toEqual([])
@@ -221,9 +221,9 @@ describe('links', () => {
     )
   })
 
-  it('in a Git tree are its entries, and a truncated entry is rejected', () => {
+  it('in a Git tree are its entries, and a truncated entry is rejected', async () => {
     const names = fc.array(fc.string({ unit: 'grapheme', minLength: 1 }), { minLength: 1 })
-    fc.assert(
+    await fc.assert(
       fc.property(names, fc.integer({ min: 1, max: 28 }), (files, cut) => {
         const entries = files.flatMap((name) => [`100644 ${name}\0`, gitHashOf(gitObject('blob', name))])
         const { data } = gitObject('tree', ...entries)
@@ -233,9 +233,9 @@ describe('links', () => {
     )
   })
 
-  it('in arbitrary bytes are either decoded or rejected with IPFS_FAILED', () => {
+  it('in arbitrary bytes are either decoded or rejected with IPFS_FAILED', async () => {
     const codecs = fc.constantFrom(0x70, dagCbor.code, CODECS.dagJson, CODECS.dagJose, CODECS.gitRaw)
-    fc.assert(
+    await fc.assert(
       fc.property(codecs, fc.uint8Array(), (codec, data) => {
         try {
           found(codec, data)
@@ -247,13 +247,13 @@ describe('links', () => {
   })
 })
 
-it('any hash function and length either detects corruption or is known to be unverifiable', () => {
+it('any hash function and length either detects corruption or is known to be unverifiable', async () => {
   const codes = fc.oneof(
     fc.integer({ min: 0x11, max: 0x1e }),
     fc.constant(0x56),
     fc.integer({ min: 0xb200, max: 0xb261 }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(codes, fc.oneof(fc.nat(140), fc.constant(20)), fc.uint8Array(), (code, size, data) => {
       const multihash = multihashOf(data, code, size)
       const cid = CID.createV1(CODECS.raw, multihash ?? Digest.create(code, new Uint8Array(size)))

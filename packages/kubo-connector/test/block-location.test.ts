@@ -1,7 +1,7 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished } from 'vitest'
 import { blocksPathOf, hasUnflushedBlocks, locateBlocks, repoDirIn } from '../src/block-location.ts'
 
@@ -50,7 +50,7 @@ it.each([
   expect(await locateBlocks(configOf(flatfs('blocks')), ipfsPath, repoDirIn(['ipfs', ...args]))).toBe(expected)
 })
 
-it('accepts any JSON as a datastore spec', () => {
+it('accepts any JSON as a datastore spec', async () => {
   const { spec } = fc.letrec((tie) => ({
     spec: fc.oneof(
       fc.jsonValue(),
@@ -58,7 +58,7 @@ it('accepts any JSON as a datastore spec', () => {
       fc.jsonValue().map((json) => mounting(Object(json))),
     ),
   }))
-  fc.assert(fc.property(spec, (json) => ['string', 'undefined'].includes(typeof blocksPathOf(json))))
+  await fc.assert(fc.property(spec, (json) => ['string', 'undefined'].includes(typeof blocksPathOf(json))))
 })
 
 it.each([

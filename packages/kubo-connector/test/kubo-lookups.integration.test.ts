@@ -7,7 +7,7 @@ import { rawBlock } from '@cluster/connector-kit/testing'
 import { IpfsPinStatus, pinOf } from '@cluster/interface'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
 import { FakeKubo, VirtualClock } from '@cluster/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { burstsTo } from '../src/burst.ts'
 import { notPinnedIn } from '../src/names.ts'
@@ -77,8 +77,8 @@ it.each<[string, ((socket: Socket, clock: VirtualClock) => unknown) | undefined]
   )
 })
 
-it('never mistakes a pinned CID for unpinned, wherever the responses are split', () => {
-  fc.assert(
+it('never mistakes a pinned CID for unpinned, wherever the responses are split', async () => {
+  await fc.assert(
     fc.property(fc.subarray(cids), fc.nat(2_000), (pinned, at) => {
       const text = cids
         .map((Cid) => JSON.stringify(pinned.includes(Cid) ? { Cid } : { Message: `path '${Cid}' is not pinned` }))

@@ -71,7 +71,7 @@ describe('incremental decoding', () => {
       }))
       const all = Buffer.concat(values.map((value) => sent.encode(value)))
       const decoder = new Decoder()
-      for (let at = 0; at < all.length; ) {
+      for (let at = 0; at < all.length;) {
         const chunk = Buffer.from(all.subarray(at, at + random.int(1, random.chance(0.3) ? 5 : 60_000)))
         at += chunk.length
         if (random.chance(0.5)) decoder.push(chunk)
@@ -171,7 +171,7 @@ describe('hostile input', () => {
       const end = random.next() < 0.3 ? Math.floor(random.next() * damaged.length) : damaged.length
       const decoder = new Decoder({ maxValueBytes: 10_000 })
       try {
-        for (let at = 0; at < end; ) {
+        for (let at = 0; at < end;) {
           const next = Math.min(end, at + 1 + Math.floor(random.next() * 20))
           decoder.push(damaged.subarray(at, next))
           at = next

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { array, compactTime, deltaList, field, int, record, text } from '../src/index.ts'
 import { toHex } from './golden.ts'
@@ -25,7 +25,7 @@ describe('delta-encoded struct lists', () => {
     expect(numbers.decode(numbers.encode(items))).toEqual(items)
   })
 
-  test('round-trip', () => {
+  test('round-trip', async () => {
     const few = fc.constantFrom('', 'a', 'b')
     const item = fc.record({
       id: fc.string({ unit: 'grapheme' }),
@@ -34,7 +34,7 @@ describe('delta-encoded struct lists', () => {
       at: fc.option(fc.constantFrom(1n, 10n ** 18n), { nil: undefined }),
       count: fc.integer({ min: -2, max: 2 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(item, { maxLength: 20 }), (items) => {
         expect(codec.decode(codec.encode(items))).toEqual(items)
       }),

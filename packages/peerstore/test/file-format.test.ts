@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { formatPeerstore } from '../src/file-format.ts'
 import { parsePeerAddress, parsePeerstore } from '../src/index.ts'
@@ -81,7 +81,7 @@ describe('reading the peerstore file', () => {
   })
 })
 
-it('finds every address, for any separator and encoding', () => {
+it('finds every address, for any separator and encoding', async () => {
   const address = fc.integer({ min: 1, max: 65_535 }).map((port) => `/ip4/10.0.0.1/tcp/${port}/p2p/${P1}`)
   const between = fc.constantFrom('\n', '\r\n', '\r', '\n\n', '\n# ü\n', ' \n\t')
   const save = fc.constantFrom<(text: string) => Uint8Array>(
@@ -89,7 +89,7 @@ it('finds every address, for any separator and encoding', () => {
     (text) => Buffer.from(`\ufeff${text}`),
     (text) => Buffer.from(`\ufeff${text}`, 'utf16le'),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(address, { maxLength: 5 }), between, save, (addresses, space, bytes) => {
       const read = parsePeerstore(bytes(addresses.join(space)))
       expect(read).toEqual({ addresses: addresses.map((text) => ({ peer: P1, address: text })), problems: [] })

@@ -105,7 +105,7 @@ export async function keyAfter(
   const iterator = level.keys(options)
   try {
     let done = 0
-    for (let last = key; ; ) {
+    for (let last = key; ;) {
       const keys = await iterator.nextv(SKIP_BATCH)
       signal?.throwIfAborted()
       if (keys.length === 0) return last

@@ -5,7 +5,7 @@ import { type Pin, type PinCriteria, PinKey, pinOf } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { silentLogger, yieldToEventLoop } from '@cluster/runtime'
 import { casesOf, eventually, VirtualClock } from '@cluster/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { indexKeysOf, LAST_KEY } from '../src/index-keys.ts'
 import { searchRecords } from '../src/index-search.ts'
@@ -89,33 +89,29 @@ describe('a search', () => {
 
   it('finds the same pins as a scan, after any changes', async () => {
     const batches = fc.array(fc.array(changes, { maxLength: 60, size: 'max' }), { maxLength: 6 })
-    const agrees = fc.asyncProperty(
-      batches,
-      fc.array(searches, { minLength: 20, maxLength: 20 }),
-      async (all, queries) => {
-        const stores = memoryStores()
-        const store = await open(stores)
-        for (const [i, batch] of all.entries()) {
-          await commit(store, batch)
-          if (i % 2 === 1) await list(store)
+    const agrees = fc.property(batches, fc.array(searches, { minLength: 20, maxLength: 20 }), async (all, queries) => {
+      const stores = memoryStores()
+      const store = await open(stores)
+      for (const [i, batch] of all.entries()) {
+        await commit(store, batch)
+        if (i % 2 === 1) await list(store)
+      }
+      const pins = await list(store)
+      await store.close()
+      const level = await stores.open()
+      await expectExactIndex(level)
+      for (const { after, oldest, limits, ...wanted } of queries) {
+        const gt = after === undefined ? META_KEY : cidToBytes(after)
+        const criteria = { ...wanted, oldestWanted: oldest === undefined ? undefined : () => oldest }
+        const records = await Array.fromAsync(searchRecords(level, { criteria, gt, limits, isIndexComplete: true }))
+        const cidsOf = (some: readonly Pin[]) => {
+          const cids = some.filter((pin) => meets(pin, wanted) && meets(pin, { since: oldest })).map(({ cid }) => cid)
+          return oldest === undefined ? cids : cids.sort()
         }
-        const pins = await list(store)
-        await store.close()
-        const level = await stores.open()
-        await expectExactIndex(level)
-        for (const { after, oldest, limits, ...wanted } of queries) {
-          const gt = after === undefined ? META_KEY : cidToBytes(after)
-          const criteria = { ...wanted, oldestWanted: oldest === undefined ? undefined : () => oldest }
-          const records = await Array.fromAsync(searchRecords(level, { criteria, gt, limits, isIndexComplete: true }))
-          const cidsOf = (some: readonly Pin[]) => {
-            const cids = some.filter((pin) => meets(pin, wanted) && meets(pin, { since: oldest })).map(({ cid }) => cid)
-            return oldest === undefined ? cids : cids.sort()
-          }
-          const expected = pins.filter(({ cid }) => Buffer.compare(cidToBytes(cid), gt) > 0)
-          expect(cidsOf(records.flat().map((record) => decodePinRecord(record)))).toEqual(cidsOf(expected))
-        }
-      },
-    )
+        const expected = pins.filter(({ cid }) => Buffer.compare(cidToBytes(cid), gt) > 0)
+        expect(cidsOf(records.flat().map((record) => decodePinRecord(record)))).toEqual(cidsOf(expected))
+      }
+    })
     await fc.assert(agrees, { numRuns: casesOf(60) })
   })
 

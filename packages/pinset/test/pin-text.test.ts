@@ -1,5 +1,5 @@
 import { isClusterError, pinOf, storedPinJson } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { decodePinRecord } from '../src/pin-record.ts'
 import { type PinOverrides, PinTextReader, pinLines } from '../src/pin-text.ts'
@@ -85,7 +85,7 @@ describe('the fast path for parsing a line', () => {
     }
   }
 
-  test('accepts exactly what JSON.parse accepts, with the same result', () => {
+  test('accepts exactly what JSON.parse accepts, with the same result', async () => {
     const piece = fc.constantFrom(
       '"',
       '\\',
@@ -105,7 +105,7 @@ describe('the fast path for parsing a line', () => {
       '',
     )
     const damage = fc.record({ at: fc.nat(usual.length), cut: fc.nat(3), piece })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(damage, { maxLength: 3 }), (damages) => {
         let line = usual
         for (const { at, cut, piece } of damages) line = line.slice(0, at) + piece + line.slice(at + cut)

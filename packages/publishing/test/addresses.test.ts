@@ -1,6 +1,6 @@
 import { ACCOUNT_NAME } from '@cluster/accounts'
 import { ADMIN_ACCOUNT, isClusterError } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { accountLabel, addressFor, parseHost } from '../src/sites/addresses.ts'
 
@@ -38,9 +38,9 @@ it.each([
   expect(() => parseHost(text)).toThrow(expect.objectContaining({ code: 'BAD_REQUEST' })),
 )
 
-it('a host is either refused, or is what a browser sends for it', () => {
+it('a host is either refused, or is what a browser sends for it', async () => {
   const part = fc.oneof(fc.string({ unit: 'grapheme', maxLength: 3 }), fc.constantFrom('a', 'B', '.', '-', '7', 'ß'))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part), (parts) => {
       let host: string
       try {
@@ -72,9 +72,9 @@ it.each([
   [{ name: 'a', label: 'b', host: 'example.org' }, 'either'],
 ])('%j has no address', (wanted, text) => expect(() => addressFor(ADMIN_ACCOUNT, wanted)).toThrow(text))
 
-it('every account has a valid label, which no other account can get by its name', () => {
+it('every account has a valid label, which no other account can get by its name', async () => {
   const names = fc.oneof(fc.stringMatching(ACCOUNT_NAME), fc.constantFrom('ipfs', 'ipns', 'XN', 'xn--a', 'Alice'))
-  fc.assert(
+  await fc.assert(
     fc.property(names, (name) => {
       const label = accountLabel(name)
       expect(parseHost(`${label}.example`)).toBe(`${label}.example`)

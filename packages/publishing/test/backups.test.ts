@@ -1,5 +1,5 @@
 import { pinOf, storedPinJson } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { isBackupChunk } from '../src/check/backups.ts'
 
@@ -23,9 +23,9 @@ it.each([
   expect(isBackupChunk(Buffer.from(text))).toBe(false)
 })
 
-it('does not take arbitrary bytes for a backup', () => {
+it('does not take arbitrary bytes for a backup', async () => {
   const start = fc.constantFrom('', '\n', '}\n', '}\n{"token":{')
-  fc.assert(
+  await fc.assert(
     fc.property(start, fc.uint8Array(), (text, rest) => !isBackupChunk(Buffer.concat([Buffer.from(text), rest]))),
   )
 })

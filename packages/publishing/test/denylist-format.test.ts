@@ -1,6 +1,6 @@
 import { isClusterError } from '@cluster/interface'
 import { blake3 } from '@noble/hashes/blake3.js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { base36 } from 'multiformats/bases/base36'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
@@ -131,7 +131,7 @@ describe('any list', () => {
 
   it('decides as its rules say, however it is written and split', () =>
     fc.assert(
-      fc.asyncProperty(fc.array(rule, { minLength: 1 }), layout, rest, async (rules, how, wanted) => {
+      fc.property(fc.array(rule, { minLength: 1 }), layout, rest, async (rules, how, wanted) => {
         const lines = rules.map(({ rest, isAllowed, form }) => {
           const exact = `${A}/${encodeURI(rest)}`
           const forms = {
@@ -181,7 +181,7 @@ describe('any list', () => {
       fc.uint8Array({ maxLength: 3 }),
     )
     return fc.assert(
-      fc.asyncProperty(fc.array(piece), async (pieces) => {
+      fc.property(fc.array(piece), async (pieces) => {
         await listOf(pieces).catch((err: unknown) =>
           expect(isClusterError(err, 'BAD_REQUEST') ? err.data.why : err).toMatch(/line \d+: |is empty/),
         )
@@ -190,13 +190,13 @@ describe('any list', () => {
   })
 })
 
-it('a digest table is a map', () => {
+it('a digest table is a map', async () => {
   const digestOf = (n: number) => Buffer.from(n.toString(16).padStart(32, '0'), 'hex')
   const entry = fc.tuple(
     fc.nat(2_000),
     fc.integer().filter((value) => value !== 0),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(entry, { maxLength: 2_000, size: 'max' }), (entries) => {
       const [table, map] = [new DigestTable(), new Map(entries)]
       for (const [key, value] of entries) table.set(digestOf(key), value)

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import type { AddContent, AddInput } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { createFetchTransport } from '../src/client/fetch-transport.ts'
 import { createClient } from '../src/client/index.ts'
@@ -47,7 +47,7 @@ test.each([
 ])('every kind of content arrives unchanged through %s', async (_, options) => {
   const upload = await uploader(options)
   await fc.assert(
-    fc.asyncProperty(fc.string({ unit: 'grapheme' }), async (text) => {
+    fc.property(fc.string({ unit: 'grapheme' }), async (text) => {
       const entries = Object.entries(CONTENTS).map(([path, make]) => ({ path, content: make(text) }))
       expect(await upload(entries)).toEqual(
         Object.keys(CONTENTS).map((path) => file(path, new TextDecoder('latin1').decode(bytes(text)))),

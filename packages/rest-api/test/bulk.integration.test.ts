@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers'
 import { type BulkChange, type BulkLine, ClusterError, PinType, pinOf, type RestoredPin } from '@cluster/interface'
 import { storedPin } from '@cluster/interface/api'
 import { VirtualClock } from '@cluster/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createClient as createBrowserClient } from '../src/client/browser.ts'
 import { createClient } from '../src/client/index.ts'
@@ -191,7 +191,7 @@ describe('the body', () => {
     const body = Buffer.from(`\uFEFF${named}\n${UNPIN_LINE}${end(2)}\n`.replaceAll('\n', '\r\n'))
     const deps = { clock: new VirtualClock(), resolve: async () => CID }
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.nat(body.length)), async (cuts) => {
+      fc.property(fc.array(fc.nat(body.length)), async (cuts) => {
         const ends = [0, ...cuts.toSorted((a, b) => a - b), body.length]
         async function* chunks() {
           for (let i = 1; i < ends.length; i++) yield body.subarray(ends[i - 1], ends[i])
@@ -212,7 +212,7 @@ describe('the body', () => {
     )
     const encoding = fc.constantFrom('utf8' as const, 'utf16le' as const)
     await fc.assert(
-      fc.asyncProperty(fc.array(name), layout, encoding, fc.nat(40), async (names, write, encoding, size) => {
+      fc.property(fc.array(name), layout, encoding, fc.nat(40), async (names, write, encoding, size) => {
         const pins = names.map((name) => ({ type: 'pin', cid: CID, name, meta: { k: name }, origins: [] }))
         const body = Buffer.from(write([...pins, { type: 'end', changes: pins.length }]), encoding)
         expect(await read(body, size + 1)).toEqual(

@@ -1,5 +1,5 @@
 import { createHmac, generateKeyPairSync, sign } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { issuerOf, issueToken, verifyToken } from '../src/http/json-web-token.ts'
 
@@ -10,10 +10,10 @@ const unsigned = (alg: string, claims: object) =>
   [{ alg, typ: 'JWT' }, claims].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.')
 const signed = (text: string, key: string) => `${text}.${createHmac('sha256', key).update(text).digest('base64url')}`
 
-it('verifies the tokens that it issues, whatever the password looks like', () => {
+it('verifies the tokens that it issues, whatever the password looks like', async () => {
   const keyLike = fc.constantFrom(PEM, PEM.replaceAll('PUBLIC', 'PRIVATE'), '{"kty":"RSA"}', ' ', '\0', 'pässword')
   const passwords = fc.oneof(fc.string({ minLength: 1 }), keyLike)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), fc.constant('zoë')), passwords, (user, password) => {
       const token = issueToken(user, password)
       expect([issuerOf(token), verifyToken(token, password, NOW_MS)]).toEqual([user, { expires: false }])
@@ -52,9 +52,9 @@ it.each<readonly [object, unknown]>([
   expect(verifyToken(signed(unsigned('HS256', claims), 'right'), 'right', NOW_MS)).toEqual(expected)
 })
 
-it('finds no user in malformed text, and rejects it', () => {
+it('finds no user in malformed text, and rejects it', async () => {
   const texts = fc.array(fc.oneof(fc.string(), fc.constantFrom('e30', 'bnVsbA', 'W10')), { maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (parts) => {
       expect([issuerOf(parts.join('.')), verifyToken(parts.join('.'), 'right', NOW_MS)]).toEqual([undefined, undefined])
     }),

@@ -1,7 +1,7 @@
 import { pinOf } from '@cluster/interface'
 import type { Route } from '@cluster/interface/api'
 import { ROUTES } from '@cluster/interface/api'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ListParameters } from '../src/http/list-parameters.ts'
 import { CID } from './busy-cluster.ts'
@@ -98,11 +98,11 @@ test.each(['/history?cid=', '/history?operation=', '/tokens?account=', '/request
   },
 )
 
-test('a value of a filter is either in the result or refused, however its name is written', () => {
+test('a value of a filter is either in the result or refused, however its name is written', async () => {
   const parameters = new ListParameters(ROUTES.requests.query, { hasMetadata: true })
   const part = fc.string({ unit: fc.constantFrom(...'[]0.-_%;xk'), maxLength: 4 })
   const name = fc.tuple(fc.constantFrom('cid', 'name', 'Status', 'meta', 'metadata'), part).map((all) => all.join(''))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(name, { minLength: 1, maxLength: 3 }), (names) => {
       let values: string[]
       try {

@@ -4,7 +4,7 @@ import { headerParameters } from '../src/add/content-disposition.ts'
 import { parseMultipart } from '../src/add/multipart.ts'
 
 const chunked = async function* (bytes: Uint8Array, sizes: () => number): AsyncIterable<Uint8Array> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const size = Math.max(1, sizes())
     yield bytes.subarray(at, at + size)
     at += size

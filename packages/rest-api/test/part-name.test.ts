@@ -1,13 +1,13 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parsePartName, partNameOf } from '../src/contract/part-name.ts'
 
 const BOTH = { preserveMode: true, preserveMtime: true }
 
-test('the name of a part carries any mode and time', () => {
+test('the name of a part carries any mode and time', async () => {
   const mtime = fc.record({ secs: fc.integer({ min: -1e14, max: 1e14 }), nsecs: fc.nat(999_999_999) })
   const metadata = fc.record({ mode: fc.nat(0o7777), mtime }, { requiredKeys: [] })
-  fc.assert(fc.property(metadata, (given) => void expect(parsePartName(partNameOf(given), BOTH)).toEqual(given)))
+  await fc.assert(fc.property(metadata, (given) => void expect(parsePartName(partNameOf(given), BOTH)).toEqual(given)))
 })
 
 test.each([

@@ -94,7 +94,7 @@ export const rawRequest = (target: number | string, request: RawRequest): Promis
       resolve(response)
       socket.destroy()
     }
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       bytes = Buffer.concat([bytes, chunk])
       check(false)
     })

@@ -1,6 +1,6 @@
 import type { Pin } from '@cluster/interface'
 import { ADD_OPTIONS, PIN_OPTIONS } from '@cluster/interface/api'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { namesOf, withCanonicalNames } from '../src/http/parameter-names.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
@@ -150,7 +150,7 @@ it('POST /add accepts the same names', async () => {
   expect(api.adds).toHaveLength(3)
 })
 
-it('all spellings of a parameter name are equivalent', () => {
+it('all spellings of a parameter name are equivalent', async () => {
   const name = fc.constantFrom(...[...PIN_OPTIONS, ...ADD_OPTIONS].map((parameter) => parameter.name))
   const styles = fc.constantFrom<(name: string) => string>(
     (text) => text,
@@ -159,7 +159,7 @@ it('all spellings of a parameter name are equivalent', () => {
     (text) => text.toUpperCase(),
   )
   const names = namesOf([...PIN_OPTIONS, ...ADD_OPTIONS].map(({ name }) => name))
-  fc.assert(
+  await fc.assert(
     fc.property(name, styles, fc.string(), (plain, style, value) => {
       expect(withCanonicalNames(new Map([[style(plain), value]]), names).get(plain)).toBe(value)
     }),

@@ -84,7 +84,7 @@ test('a request does not wait behind long-running lists', async () => {
   api.pins = async function* () {
     started++
     for (let chunk = 0; chunk < 4; chunk++) {
-      for (const end = performance.now() + 5; performance.now() < end; );
+      for (const end = performance.now() + 5; performance.now() < end;);
       yield [pinOf(CID)]
     }
   }

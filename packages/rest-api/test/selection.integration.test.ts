@@ -148,7 +148,7 @@ test('sorts newest first in pages of any size, even within one second', async ()
     .map(({ cid }) => cid)
   for (const limit of [1, 3, 20]) {
     const found: Pin[] = []
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const last = found.at(-1)
       const behind = last === undefined ? {} : { cursor: last.cid, before: last.timestamp ?? 0n }
       const page = await Array.fromAsync(client.allocations(PinType.all, { limit, isNewestFirst: true, ...behind }))

@@ -5,7 +5,7 @@ import { Duplex } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { silentLogger, systemClock } from '@cluster/runtime'
 import { allocateBuffer, releaseBuffer } from '@cluster/runtime/buffers'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { sendBody } from '../src/serving.ts'
 
@@ -42,7 +42,7 @@ function serve(sizes: readonly number[], { hasLength = false, end = async () => 
 
 it('sends chunks of any size that are freed behind it', async () => {
   const sizes = fc.array(fc.constantFrom(0, 1, 512, 40 * KIB, 64 * KIB, 64 * KIB + 1, MIB), { maxLength: 20 })
-  const property = fc.asyncProperty(sizes, fc.boolean(), async (sizes, hasLength) => {
+  const property = fc.property(sizes, fc.boolean(), async (sizes, hasLength) => {
     const { request, unfreed } = serve(sizes, { hasLength })
     expect((await buffer(await request())).equals(contentOf(sizes))).toBe(true)
     await vi.waitFor(() => expect(unfreed()).toBe(0))

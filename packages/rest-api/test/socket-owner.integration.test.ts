@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { endianness, networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { NEEDS_LINUX, NEEDS_ROOT, needs } from '@cluster/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { ownerOf, rowKeysOf, scan } from '../src/http/socket-owner.ts'
 
@@ -40,7 +40,7 @@ describe('in a socket table', needs('a little-endian machine', endianness() === 
       size: 'max',
     })
     await fc.assert(
-      fc.asyncProperty(others, others, fc.integer({ min: 1, max: 2 ** 31 - 1 }), async (before, after, uid) => {
+      fc.property(others, others, fc.integer({ min: 1, max: 2 ** 31 - 1 }), async (before, after, uid) => {
         expect(await ownerIn([...before, row(CLIENT, uid), ...after], folder)).toBe(uid)
         expect(await ownerIn([...before, ...after], folder)).toBe('gone')
       }),

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import type { UploadPart } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseUploadParts } from '../src/add/upload-parts.ts'
 import { encodeParts, type SentPart } from '../src/contract/upload-frames.ts'
@@ -10,7 +10,7 @@ const START = { type: 'start', key: 'key' } as const
 const encode = (...parts: readonly SentPart[]) => Buffer.concat([...encodeParts(parts)])
 
 async function* chunked(bytes: Uint8Array, size: () => number): AsyncIterable<Uint8Array> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const chunk = bytes.subarray(at, at + size())
     at += chunk.length
     yield chunk
@@ -50,7 +50,7 @@ const comparable = (parts: readonly UploadPart[]) =>
 test('parts survive encoding, however the body is split', async () => {
   const sizes = fc.array(fc.constantFrom(0, 1, 3, 100, 200_000)).map((some) => [...some, 500])
   await fc.assert(
-    fc.asyncProperty(uploadOf(0, 1, 1_000, 65_536, 65_537), sizes, async (parts, sizes) => {
+    fc.property(uploadOf(0, 1, 1_000, 65_536, 65_537), sizes, async (parts, sizes) => {
       let next = 0
       const parsed = await parse(encode(...parts), () => sizes[next++ % sizes.length] ?? 1)
       expect(comparable(parsed)).toEqual(comparable(parts))
@@ -60,7 +60,7 @@ test('parts survive encoding, however the body is split', async () => {
 
 test('a body that is cut anywhere is an error', async () => {
   await fc.assert(
-    fc.asyncProperty(uploadOf(0, 20), fc.nat(), async (parts, at) => {
+    fc.property(uploadOf(0, 20), fc.nat(), async (parts, at) => {
       const body = encode(...parts)
       await expect(parse(body.subarray(0, at % body.length))).rejects.toThrow('the upload is cut short')
     }),
@@ -69,7 +69,7 @@ test('a body that is cut anywhere is an error', async () => {
 
 test('a damaged body is parsed, or refused as a bad request', async () => {
   await fc.assert(
-    fc.asyncProperty(uploadOf(0, 20), fc.nat(), fc.nat(255), async (parts, at, byte) => {
+    fc.property(uploadOf(0, 20), fc.nat(), fc.nat(255), async (parts, at, byte) => {
       const body = encode(...parts)
       const outcome = await parse(body.with(at % body.length, byte)).then(
         (parsed) => parsed.at(-1)?.type,

@@ -71,7 +71,7 @@ export async function* outcomesOf(
     if (ready.push(done) === 1) woken.resolve()
   }
   for (const [index, arg] of args.entries()) void outcomeOf(method, index, arg, handle).then(add)
-  for (let left = args.length; left > 0; ) {
+  for (let left = args.length; left > 0;) {
     await woken.promise
     if (ready.length < left) await yieldToEventLoop()
     left -= ready.length

@@ -1,7 +1,7 @@
 import { ClusterError } from '@cluster/interface'
 import { text } from '@cluster/msgpack'
 import { eventually, VirtualClock } from '@cluster/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { outcomesOf } from '../src/batch.ts'
 import { type CallOptions, RpcClient, RpcServer, streamOpener, unary } from '../src/index.ts'
@@ -119,7 +119,7 @@ test('each call has exactly one outcome, for any argument bytes', async () => {
     fc.string().map((value) => text().encode(value)),
   )
   await fc.assert(
-    fc.asyncProperty(fc.array(arg), async (args) => {
+    fc.property(fc.array(arg), async (args) => {
       const outcomes = (await collect(outcomesOf(upper(), args, async (value) => value))).flat()
       expect(outcomes.map(({ index }) => index).sort((a, b) => a - b)).toEqual([...args.keys()])
     }),

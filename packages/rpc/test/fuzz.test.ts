@@ -6,7 +6,7 @@ import { responseCodec, serviceIdCodec } from '../src/header.ts'
 import { clusterMethods, metricCodec, multiaddr, peerId, requiredCid } from '../src/index.ts'
 
 const values = function* (bytes: Uint8Array): Generator<Uint8Array> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const reader = new Reader(bytes, at)
     ignored().read(reader)
     yield bytes.subarray(at, reader.offset)
@@ -64,7 +64,7 @@ describe('corrupt messages of Go peers either fail to decode or decode to bounde
       const bytes = withDamagedTail(random, random.pick(valid), recorded)
       const decoder = new Decoder({ maxValueBytes: VALUE_MAX })
       try {
-        for (let at = 0; at < bytes.length; ) {
+        for (let at = 0; at < bytes.length;) {
           const end = Math.min(bytes.length, at + random.int(1, 50))
           decoder.push(bytes.subarray(at, end))
           at = end

@@ -1,7 +1,7 @@
 import { text } from '@cluster/msgpack'
 import { eventually, systemClock, VirtualClock } from '@cluster/testkit'
 import type { Stream } from '@libp2p/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { keptProtocol, keptStreamingProtocol, responseCodec } from '../src/header.ts'
 import { RpcClient, streamOpener } from '../src/index.ts'
@@ -113,7 +113,7 @@ describe('pooled streams of streaming calls', () => {
       fc.array(fc.nat(), { minLength: 1, size: 'medium' }),
     )
     await fc.assert(
-      fc.asyncProperty(calls, async ([name, args]) => {
+      fc.property(calls, async ([name, args]) => {
         const expected = name === 'Echo.First' ? args.slice(0, 1) : args.map((arg) => 2 * arg)
         expect(await collect(client.stream(peer, name, args))).toEqual(expected)
       }),

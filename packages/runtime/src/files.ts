@@ -1,4 +1,4 @@
-import { type Stats, type StatsFs, statSync } from 'node:fs'
+import { type Stats, statSync } from 'node:fs'
 import { type FileHandle, mkdir, open, realpath, rename, rm, stat, statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
@@ -28,11 +28,10 @@ export const fromDisk = <T>(file: string, read: () => Promise<T>): Promise<T> =>
 
 /** The size of the disk that holds `path`, and what users other than root can still write to it, in bytes. */
 export async function measureDisk(path: string): Promise<{ readonly total: number; readonly free: number }> {
-  const { blocks, bavail, bsize, frsize }: StatsFs & { frsize?: number } = await statfs(path)
-  // The counts are in `frsize`, which older releases of Node do not report. `bsize` is the best size for a transfer: on
-  // virtiofs, as with Docker's bind mounts on a Mac, it is 256 times as large.
-  const unit = frsize || bsize
-  return { total: blocks * unit, free: bavail * unit }
+  const { blocks, bavail, bsize, frsize = bsize } = await statfs(path)
+  // The counts are in `frsize`, which the first releases of Node 26 do not report. `bsize` is the best size for a
+  // transfer: on virtiofs, as with Docker's bind mounts on a Mac, it is 256 times as large.
+  return { total: blocks * frsize, free: bavail * frsize }
 }
 
 /**

@@ -76,7 +76,7 @@ async function anonymousFile(): Promise<FileHandle> {
 }
 
 async function* chunksOf(file: FileHandle): AsyncGenerator<Uint8Array> {
-  for (let position = 0; ; ) {
+  for (let position = 0; ;) {
     const { buffer, bytesRead } = await file.read({ buffer: Buffer.allocUnsafe(CHUNK_BYTES), position })
     if (bytesRead === 0) return
     position += bytesRead

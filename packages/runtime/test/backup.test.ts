@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib'
 import type { BackupTrailer } from '@cluster/interface'
 import { checkBackup, checked, withTrailer } from '@cluster/runtime/backup'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 
 const TRAILER = { cluster: 'c', index: 7, time: '2026-12-20T10:00:00.000Z' }
@@ -26,7 +26,7 @@ const texts = fc.array(
 
 it('round-trips a backup with any chunking', async () => {
   await fc.assert(
-    fc.asyncProperty(texts, fc.array(fc.nat(500)), async (lines, offsets) => {
+    fc.property(texts, fc.array(fc.nat(500)), async (lines, offsets) => {
       const bytes = await backupOf(lines)
       let trailer: BackupTrailer | undefined
       const reading = async function* () {
@@ -75,7 +75,7 @@ const offsets = fc.array(fc.nat(1_000), { maxLength: 200, size: 'max' })
 
 it('accepts a backup whose line endings, byte order mark or encoding an editor has changed', async () => {
   await fc.assert(
-    fc.asyncProperty(names(0), editing, offsets, async (pins, how, cuts) => {
+    fc.property(names(0), editing, offsets, async (pins, how, cuts) => {
       const bytes = edited(await linesOf(pins), how)
       expect(await checkBackup(from(cutAt(bytes, cuts)), 'b')).toMatchObject({ pins: pins.length })
     }),
@@ -91,7 +91,7 @@ it('still rejects a re-encoded backup if a line is lost, repeated, split, joined
     (line, next) => [line.replace(':"', ':" '), next],
   )
   await fc.assert(
-    fc.asyncProperty(names(1), editing, offsets, damage, fc.nat(), async (pins, how, cuts, harm, where) => {
+    fc.property(names(1), editing, offsets, damage, fc.nat(), async (pins, how, cuts, harm, where) => {
       const lines = await linesOf(pins)
       const at = where % pins.length
       const bytes = edited(lines.toSpliced(at, 2, ...harm(lines[at] ?? '', lines[at + 1] ?? '')), how)

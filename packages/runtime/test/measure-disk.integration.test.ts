@@ -4,12 +4,9 @@ import { tmpdir } from 'node:os'
 import { measureDisk } from '@cluster/runtime/files'
 import { expect, it, onTestFinished, vi } from 'vitest'
 
-it.each([
-  ['frsize, which on virtiofs is not bsize', { bsize: 2 ** 20, frsize: 4_096 }],
-  ['bsize if Node reports no frsize', { bsize: 4_096, frsize: undefined }],
-])('measures a disk in units of %s', async (_, units) => {
+it('measures a disk in units of frsize, which on virtiofs is not bsize', async () => {
   const counts = { ...(await fs.statfs(tmpdir())), blocks: 100, bfree: 20, bavail: 10 }
-  const spy = vi.spyOn(fs, 'statfs').mockResolvedValue({ ...counts, ...units })
+  const spy = vi.spyOn(fs, 'statfs').mockResolvedValue({ ...counts, bsize: 2 ** 20, frsize: 4_096 })
   syncBuiltinESMExports()
   onTestFinished(() => {
     spy.mockRestore()

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Environment, proxyFor, secretUrlOf } from '../src/http/proxy-variables.ts'
 
@@ -46,7 +46,7 @@ describe('the proxy of a URL', () => {
     expect([...direct, ...proxied].filter((host) => isDirect(host, value))).toEqual(direct)
   })
 
-  it('is found whatever NO_PROXY holds', () => {
+  it('is found whatever NO_PROXY holds', async () => {
     const piece = fc.constantFrom(
       '10.0.0.1',
       '::',
@@ -65,11 +65,11 @@ describe('the proxy of a URL', () => {
       '\n',
     )
     const host = fc.constantFrom('10.0.0.1', '[fe80::1]', 'a.test')
-    fc.assert(fc.property(fc.string({ unit: piece }), host, (value, target) => void isDirect(target, value)))
+    await fc.assert(fc.property(fc.string({ unit: piece }), host, (value, target) => void isDirect(target, value)))
   })
 
-  it('keeps any percent-encoded password', () => {
-    fc.assert(
+  it('keeps any percent-encoded password', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (password) => {
         const HTTP_PROXY = `http://u:${encodeURIComponent(password)}@p:1/`
         const proxy = proxyOf('http://a.test', { HTTP_PROXY })

@@ -15,7 +15,7 @@ export class FakeChanges {
     { since, signal }: { since: number } & AbortOptions,
     failure: { error: Error; after: number } | undefined,
   ): AsyncIterable<readonly StateChange[]> {
-    for (let at = 0, count = 0; ; ) {
+    for (let at = 0, count = 0; ;) {
       signal?.throwIfAborted()
       const some = this.#changes.slice(at).filter(({ index }) => index > since)
       at = this.#changes.length

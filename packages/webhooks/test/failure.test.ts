@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { RETRY_MAX_MS, retryAfterOf } from '../src/failure.ts'
 
@@ -22,13 +22,13 @@ test("a date counts from the receiver's clock", () => {
   expect(retryAfterOf(headers, now)).toBe(5_000)
 })
 
-test('any headers give a bounded wait', () => {
+test('any headers give a bounded wait', async () => {
   const text = fc.oneof(
     fc.string(),
     fc.bigInt().map(String),
     fc.date().map((date) => date.toUTCString()),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (value, date) => {
       const ms = retryAfterOf({ 'retry-after': value, date }, now)
       return ms >= 0 && ms <= RETRY_MAX_MS

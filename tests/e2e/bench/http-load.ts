@@ -92,7 +92,7 @@ export async function list(url: string): Promise<{ seconds: number; lines: numbe
   let last = ''
   let before: number | undefined
   socket.write(`GET ${pathname}${search} HTTP/1.1\r\nHost: bench\r\nConnection: close\r\n\r\n`)
-  socket.on('data', (bytes) => {
+  socket.on('data', (bytes: Buffer) => {
     firstByteMs ||= performance.now() - from
     // Don't count the newlines of the chunk framing, which follow a carriage return.
     for (let at = bytes.indexOf(10); at >= 0; at = bytes.indexOf(10, at + 1))

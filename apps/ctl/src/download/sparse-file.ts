@@ -22,7 +22,7 @@ export class SparseFile {
 
   append(data: Uint8Array): void {
     let unwritten = 0
-    for (let start = 0; start < data.length; ) {
+    for (let start = 0; start < data.length;) {
       const end = Math.min(data.length, start + BLOCK - ((this.#length + start) % BLOCK))
       if (isZero(data, start, end)) {
         this.#write(data, unwritten, start)
@@ -50,7 +50,7 @@ export class SparseFile {
   }
 
   #write(data: Uint8Array, start: number, end: number): void {
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       at += writeSync(this.#fd, data, at, end - at, this.#length + at)
       this.#written = this.#length + at
     }

@@ -16,7 +16,7 @@ export class Reader {
   }
 
   async *stream(length: number): AsyncGenerator<Uint8Array> {
-    for (let left = length; left > 0; ) {
+    for (let left = length; left > 0;) {
       if (this.#rest.length === 0) {
         const next = await this.#chunks.next()
         if (next.done) throw new Error('the download was cut short')

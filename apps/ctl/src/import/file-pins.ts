@@ -61,7 +61,7 @@ export async function* pinsIn(
   layout: Layout,
 ): AsyncGenerator<Read<Pin>> {
   const buffered: Uint8Array[] = []
-  for (let size = 0; size < SAMPLE; ) {
+  for (let size = 0; size < SAMPLE;) {
     const { value, done } = await chunks.next()
     if (done) break
     buffered.push(value)

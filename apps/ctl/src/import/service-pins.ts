@@ -16,7 +16,7 @@ export async function* servicePins(service: RemoteSource): AsyncGenerator<Read<P
   let known: ReadonlySet<unknown> = new Set()
   let read = 0
   let total: number | undefined
-  for (let query = LIST_QUERY; ; ) {
+  for (let query = LIST_QUERY; ;) {
     const { count, results } = fieldsOf(await service.json('GET', query))
     if (!Array.isArray(results))
       throw service.fail('the response is not a list of pins: use the base URL, without /pins')

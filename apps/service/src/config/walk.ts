@@ -13,7 +13,7 @@ export const isObject = (value: unknown): value is JsonObject => isAnyObject(val
 /** Unwraps defaults and other wrappers. Returns the inner schema and the merged metadata of all layers. */
 export function bare(schema: z.core.$ZodType): { schema: z.core.$ZodType; meta: FieldMeta } {
   let meta: FieldMeta = {}
-  for (let current = schema; ; ) {
+  for (let current = schema; ;) {
     meta = { ...z.globalRegistry.get(current), ...meta }
     if (
       current instanceof z.ZodPrefault ||

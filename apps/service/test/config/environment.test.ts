@@ -2,7 +2,7 @@ import { mkdtemp, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { prepareEnvironment } from '@cluster/cli'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { fromText, VARIABLES } from '../../src/config/environment.ts'
 import type { ServiceConfig } from '../../src/config/schema.ts'
@@ -185,10 +185,10 @@ describe('environment variables', () => {
     expect(problemsOf(goldenFile(), { [name]: text })).toEqual([expect.stringContaining(problem)])
   })
 
-  it("mean the same in Go's syntax and as JSON", () => {
+  it("mean the same in Go's syntax and as JSON", async () => {
     // Exclude `__proto__`, because it has a special meaning as a key of a JavaScript object.
     const word = fc.stringMatching(/^[a-zA-Z0-9/._-]{1,9}$/).filter((text) => text !== '__proto__')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(word, word), fc.array(word), (map, list) => {
         const items = Object.entries(map).map(([key, value]) => `${key}:${value}`)
         expect(fromText(items.join(','), 'map')).toEqual(fromText(JSON.stringify(map), 'map'))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { JsonError, parseJsonObject } from '../../src/config/json.ts'
 
@@ -12,11 +12,11 @@ function refusalOf(text: string): string {
   return ''
 }
 
-it('parses like JSON.parse, or reports the position of the error without quoting any strings', () => {
+it('parses like JSON.parse, or reports the position of the error without quoting any strings', async () => {
   const SECRET = 'hunter2'
   const object = fc.dictionary(fc.string(), fc.oneof(fc.jsonValue(), fc.constant(SECRET)))
   const slip = fc.constantFrom('', ',', '//', '"', '{', ']', "'", '\u201c', '\u00a0', '#', 'True')
-  fc.assert(
+  await fc.assert(
     fc.property(object, slip, fc.nat(), (value, inserted, place) => {
       const text = JSON.stringify(value, undefined, 2)
       const at = place % (text.length + 1)

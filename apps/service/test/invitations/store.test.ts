@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isClusterError } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { INVITATIONS_MAX, InvitationStore } from '../../src/invitations/store.ts'
 import { hashOf, idOf } from '../../src/invitations/token.ts'
@@ -26,7 +26,7 @@ const outcomeOf = (redeeming: Promise<unknown>): Promise<unknown> =>
 it('across restarts and concurrent requests, a token admits its first peers until it ends, and no others', async () => {
   const peers = fc.array(fc.constantFrom('a', 'b', 'c', 'd'), { minLength: 1, maxLength: 4 })
   const step = fc.oneof({ arbitrary: peers, weight: 3 }, fc.constantFrom('restart', 'restart', 'revoke', 'expire'))
-  const property = fc.asyncProperty(fc.integer({ min: 1, max: 3 }), fc.array(step), async (uses, steps) => {
+  const property = fc.property(fc.integer({ min: 1, max: 3 }), fc.array(step), async (uses, steps) => {
     const { open, time } = storage()
     let store = await open()
     const { id } = await store.add('token', { expiresAt: 10, uses })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { ADDRESSES_MAX, createToken, parseToken, TOKEN_PREFIX } from '../../src/invitations/token.ts'
 
@@ -19,8 +19,8 @@ const MALFORMED = expect.objectContaining({
   data: expect.objectContaining({ reason: 'malformed' }),
 })
 
-it('a token keeps its claims, needs no quoting in a shell, and is never repeated', () => {
-  fc.assert(
+it('a token keeps its claims, needs no quoting in a shell, and is never repeated', async () => {
+  await fc.assert(
     fc.property(claims, (given) => {
       const token = createToken(given)
       expect(parseToken(token)).toEqual(given)
@@ -30,8 +30,8 @@ it('a token keeps its claims, needs no quoting in a shell, and is never repeated
   )
 })
 
-it('any edit of a token is detected', () => {
-  fc.assert(
+it('any edit of a token is detected', async () => {
+  await fc.assert(
     fc.property(claims, fc.nat(), fc.nat(3), fc.string({ maxLength: 3 }), (given, place, removed, inserted) => {
       const token = createToken(given)
       const at = place % (token.length + 1)

@@ -84,7 +84,7 @@ export class MembershipPoller {
     }
     let report = first
     let answers: Answers = new Map()
-    for (let polls = 0; ; ) {
+    for (let polls = 0; ;) {
       const step = verdictOf({ ...own, report, answers, polls })
       if (step.type === 'ask-pinset') {
         report = { ...report, pinset: await pinsetPointOf(remote, report.peer, step.ours, { signal }) }

@@ -233,7 +233,7 @@ export async function expectMembership(
     signal,
   }: { isMember: () => boolean; isJoining?: () => boolean; signal: AbortSignal },
 ): Promise<void> {
-  for (let absences = 0; !isMember(); ) {
+  for (let absences = 0; !isMember();) {
     await pause(clock, MEMBERSHIP_POLL_MS, signal)
     // Ignore a failed call, since it says nothing about this peer's membership. The next iteration retries.
     const info = await within(clock, RPC_TIMEOUT_MS, { signal }, (call) => remote.id(peer, call)).catch(() => undefined)

@@ -107,7 +107,7 @@ async function formerMembers({ folder, bootstrap }: StartDeps, others: readonly 
 /** Queries other peers until `nextStep` reaches a decision. */
 async function decide(deps: StartDeps, log: OwnLog, known: StartInput): Promise<Decision> {
   const { folder, waitForLeaderMs, signal } = deps
-  for (let facts = known; ; ) {
+  for (let facts = known; ;) {
     const step = nextStep(facts)
     switch (step.type) {
       case 'ask-target-briefly':

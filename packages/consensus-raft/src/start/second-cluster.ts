@@ -131,7 +131,7 @@ export class SecondClusterWatch {
     const { signal } = this.#stop
     if (this.#greeting.has(peer)) return
     this.#greeting.add(peer)
-    for (let delayMs = RETRY_MS / 5; !signal.aborted && network.connections.isConnected(peer); ) {
+    for (let delayMs = RETRY_MS / 5; !signal.aborted && network.connections.isConnected(peer);) {
       try {
         await logStatuses.exchange(peer, signal)
         break

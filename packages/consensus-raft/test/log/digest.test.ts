@@ -50,7 +50,7 @@ describe('the digest at a log index', () => {
       await one.apply([entry])
       digests.push(sumOf(await pinsOf(one)))
     }
-    for (let from = 0; from < log.length; ) {
+    for (let from = 0; from < log.length;) {
       const to = from + random.int(1, 100)
       await other.apply(log.slice(from, to))
       from = to

@@ -62,7 +62,7 @@ export class FailureDomains {
     const picked: PeerId[] = []
     const sharersOf = (peer: PeerId) =>
       weigh(this.#levels.map((level) => [...holders, ...picked].filter((p) => level.get(p) === level.get(peer)).length))
-    for (let left = candidates; picked.length < count && left.length > 0; ) {
+    for (let left = candidates; picked.length < count && left.length > 0;) {
       const next = left.reduce((best, peer) => (sharersOf(peer) < sharersOf(best) ? peer : best))
       picked.push(next)
       left = left.filter((peer) => peer !== next)

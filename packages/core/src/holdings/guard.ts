@@ -130,7 +130,7 @@ export class ReplicaGuard {
     const { isRootOnly } = options
     const needed = this.#needed(pin, options)
     const request = { cid: pin.cid, maxDepth: isRootOnly ? 0 : pin.maxDepth }
-    for (let witnesses = this.#witnesses(pin, options); ; ) {
+    for (let witnesses = this.#witnesses(pin, options); ;) {
       const holders = await this.#listing(pin, witnesses, needed, options)
       const [first] = holders
       // Callers wait for all the replicas that they need, so reading some of them earlier would only repeat the work.

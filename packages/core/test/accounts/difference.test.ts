@@ -2,7 +2,7 @@ import { createImporter } from '@cluster/importer'
 import type { AddSource } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import * as dagPb from '@ipld/dag-pb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { differenceOf } from '../../../account-service/src/difference.ts'
 import { file, upload } from '../../../replica/test/support/uploads.ts'
@@ -49,7 +49,7 @@ it('finds at least the new blocks of any change, and the true size', async () =>
   const path = fc.tuple(fc.constantFrom('', 'a/', 'b/', 'a/c/'), fc.constantFrom('x', 'y', 'z')).map((p) => p.join(''))
   const content = fc.array(fc.constantFrom('11111111', '22222222', '3'), { maxLength: 12 }).map((p) => p.join(''))
   const files = fc.dictionary(path, content, { minKeys: 1 })
-  const property = fc.asyncProperty(files, files, fc.boolean(), async (first, changes, rawLeaves) => {
+  const property = fc.property(files, files, fc.boolean(), async (first, changes, rawLeaves) => {
     const [base, dag] = [await dagOf(first, rawLeaves), await dagOf({ ...first, ...changes }, rawLeaves)]
     for (const [from, to] of [
       [base, dag],

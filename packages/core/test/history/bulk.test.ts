@@ -1,5 +1,5 @@
 import { type BulkLine, type CidText, ClusterError, pinOf, type RestoredPin } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { memoryHistoryStores } from '../../../replica/src/history/stores.ts'
 import { cidOf } from '../../../replica/test/support/cids.ts'
@@ -38,7 +38,7 @@ describe('a stream of changes', () => {
       return { cid, change, error: '' }
     }
     await fc.assert(
-      fc.asyncProperty(fc.array(line, { maxLength: 12 }), async (lines) => {
+      fc.property(fc.array(line, { maxLength: 12 }), async (lines) => {
         expect(await bulk(peers, lines, at)).toMatchObject(lines.map(expected))
         expect(await namesOf(peers, at)).toEqual(model)
       }),
@@ -183,7 +183,7 @@ describe('a stream of changes', () => {
 it('reading ahead returns every item once and in order, whenever it spools', async () => {
   const actions = fc.array(fc.constantFrom('next', 'spool', 'stop', 'wait'), { maxLength: 40 })
   await fc.assert(
-    fc.asyncProperty(fc.nat(40), actions, async (count, actions) => {
+    fc.property(fc.nat(40), actions, async (count, actions) => {
       const items = Array.from({ length: count }, (_, n) => n)
       await using readAhead = new ReadAhead(memoryHistoryStores(), each(items), { batchMax: 3 })
       const batches: (readonly number[])[] = []

@@ -1,6 +1,6 @@
 import { decodeLogOp, encodeLogOp } from '@cluster/consensus-raft'
 import { pinOf } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { formatOperation, parseOperation } from '../../../peer-kit/src/operation.ts'
 import { cidOf } from '../../../replica/test/support/cids.ts'
@@ -13,8 +13,8 @@ const operations = fc.record({
   hasGrace: fc.boolean(),
 })
 
-it('an operation round-trips through a log entry, with only a long user name truncated', () => {
-  fc.assert(
+it('an operation round-trips through a log entry, with only a long user name truncated', async () => {
+  await fc.assert(
     fc.property(operations, (operation) => {
       const command = encodeLogOp({ type: 'unpin', pin: pinOf(cidOf('a')), operation: formatOperation(operation) })
       const read = parseOperation(decodeLogOp(Uint8Array.from(command)).operation ?? '')
@@ -24,7 +24,7 @@ it('an operation round-trips through a log entry, with only a long user name tru
   )
 })
 
-it('any other string parses to undefined without throwing', () => {
+it('any other string parses to undefined without throwing', async () => {
   expect(parseOperation('0123456789ab pin 1 0 %E0%')).toBeUndefined()
-  fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => parseOperation(text) === undefined))
+  await fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => parseOperation(text) === undefined))
 })

@@ -137,7 +137,7 @@ describe('an imported list', () => {
   it('stores nothing if it is invalid or endless', async () => {
     const { cluster, ipfs } = await virtualPeer()
     async function* endless() {
-      for (const comments = Buffer.alloc(1 << 20, `${'#'.repeat(1_023)}\n`); ; ) yield comments
+      for (const comments = Buffer.alloc(1 << 20, `${'#'.repeat(1_023)}\n`); ;) yield comments
     }
     await expect(cluster.takedowns.importList('abuse', endless())).rejects.toThrow('more than 134217728 bytes')
     await expect(cluster.takedowns.importList('abuse', once(`${A}\nwrong`))).rejects.toThrow('line 2')

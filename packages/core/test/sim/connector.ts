@@ -308,7 +308,7 @@ export class Connector implements IpfsConnector {
   async #fetch(root: CidText, cid: CidText, options: PinCallOptions): Promise<void> {
     if (options.isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid: root })
     const hasSource = () => this.#swarm().some(({ ipfs }) => ipfs.isIntact(cid))
-    for (const until = this.#world.now + PIN_TIMEOUT_MS; this.#world.now < until; ) {
+    for (const until = this.#world.now + PIN_TIMEOUT_MS; this.#world.now < until;) {
       const isFound = hasSource()
       await this.#wait(options, isFound ? this.#node.spec.msPerBlock : SEARCH_MS)
       if (this.#node.blocks.has(cid)) return

@@ -129,7 +129,7 @@ export class Scheduler {
     }
     outcome.then(end, end)
     try {
-      for (let instant = 0, tasks = 0; ; ) {
+      for (let instant = 0, tasks = 0; ;) {
         // Wait until all microtasks have run. When `nextTick` is called from a microtask, its callback runs after all
         // other microtasks. This is cheaper than waiting for an event-loop iteration.
         await new Promise((resolve) => process.nextTick(resolve))

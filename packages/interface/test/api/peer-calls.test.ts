@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { OPERATIONS, s } from '../../src/api/index.ts'
 
@@ -86,7 +86,7 @@ describe('the plain form', () => {
     tags: s.dictionary(s.boolean),
   })
 
-  it('brings every value through JSON', () => {
+  it('brings every value through JSON', async () => {
     const values = fc.record({
       name: fc.string({ unit: 'binary' }),
       sizes: fc.array(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 64n })),
@@ -94,10 +94,10 @@ describe('the plain form', () => {
       tags: fc.dictionary(fc.string(), fc.boolean()),
     })
     const sent = (value: Parameters<typeof plain.write>[0]) => JSON.parse(JSON.stringify(plain.write(value)))
-    fc.assert(fc.property(values, (value) => void expect(plain.read(sent(value))).toEqual(value)))
+    await fc.assert(fc.property(values, (value) => void expect(plain.read(sent(value))).toEqual(value)))
   })
 
-  it('throws only TypeError for other JSON', () => {
-    fc.assert(fc.property(fc.jsonValue(), (json) => void expect(() => plain.read(json)).toThrow(TypeError)))
+  it('throws only TypeError for other JSON', async () => {
+    await fc.assert(fc.property(fc.jsonValue(), (json) => void expect(() => plain.read(json)).toThrow(TypeError)))
   })
 })

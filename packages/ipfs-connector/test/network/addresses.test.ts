@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { AddressGuard, isPublicIp } from '../../src/embedded/network/address-guard.ts'
 import { gatewayOf } from '../../src/embedded/network/addresses.ts'
@@ -67,7 +67,7 @@ it('lets no sequence of protocols lead to a host that is not public', async () =
   const transport = fc.constantFrom('', '/ws', '/wss', '/tls/ws', '/tls/sni/inner.test/ws', '/tls/sni/outer.test/ws')
   const hop = fc.tuple(host, fc.constantFrom('', '/tcp/1'), transport, fc.constantFrom('', '/p2p/RELAY/p2p-circuit'))
   await fc.assert(
-    fc.asyncProperty(fc.array(hop, { minLength: 1, maxLength: 2 }), async (hops) => {
+    fc.property(fc.array(hop, { minLength: 1, maxLength: 2 }), async (hops) => {
       for (const checked of await dialable(hops.flat().join('')).catch(() => []))
         expect(checked).not.toMatch(/10\.0\.0\.1|::1|inner|mixed/)
     }),
@@ -86,13 +86,13 @@ it('ends a dnsaddr loop', async () => {
   expect(dns.resolveTxt).toHaveBeenCalledTimes(8)
 })
 
-it('takes no embedded IPv4 address for public', () => {
+it('takes no embedded IPv4 address for public', async () => {
   const prefix = fc.constantFrom('::', '::ffff:', '0:0:0:0:0:ffff:', '64:ff9b::')
-  fc.assert(fc.property(prefix, fc.ipV4(), (start, ip) => !isPublicIp(start + ip)))
+  await fc.assert(fc.property(prefix, fc.ipV4(), (start, ip) => !isPublicIp(start + ip)))
 })
 
-it('turns an HTTP multiaddress into an origin', () => {
-  fc.assert(
+it('turns an HTTP multiaddress into an origin', async () => {
+  await fc.assert(
     fc.property(fc.ipV6(), fc.nat(65_535), (ip, port) => {
       expect(gatewayOf(`/ip6/${ip}/tcp/${port}/tls/http`)).toBe(new URL(`https://[${ip}]:${port}`).origin)
       expect(gatewayOf(`/ip6/${ip}/tcp/${port}`)).toBeUndefined()
@@ -119,7 +119,7 @@ async function* chunks(text: string, size: number) {
 it('reads the same providers from JSON and NDJSON, among unknown records and in any chunks', async () => {
   const record = fc.record({ ID: fc.stringMatching(/^\w{1,9}$/), Addrs: fc.uniqueArray(fc.string(), { maxLength: 3 }) })
   await fc.assert(
-    fc.asyncProperty(fc.array(record), fc.jsonValue(), fc.integer({ min: 1, max: 99 }), async (list, other, size) => {
+    fc.property(fc.array(record), fc.jsonValue(), fc.integer({ min: 1, max: 99 }), async (list, other, size) => {
       const Providers = [other, ...list]
       const lines = Providers.map((one) => JSON.stringify(one)).join('\n')
       const expected = list.map(({ ID, Addrs }) => ({ id: ID, addresses: Addrs }))

@@ -9,7 +9,7 @@ import { identify } from '@libp2p/identify'
 import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import { ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createLibp2p, type Libp2p } from 'libp2p'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BackupPeers } from '../../src/embedded/network/backup-peers.ts'
@@ -165,7 +165,7 @@ describe('the record', () => {
     const addresses = fc.array(fc.oneof(fc.string(), fc.constantFrom(ADDRESS, `${ADDRESS}/p2p/1`, '/dns4/example.org')))
     const records = addresses.map((peers) => JSON.stringify({ bootstrap: options.bootstrap, peers }))
     await fc.assert(
-      fc.asyncProperty(fc.oneof(fc.uint8Array(), fc.json(), records), async (content) => {
+      fc.property(fc.oneof(fc.uint8Array(), fc.json(), records), async (content) => {
         await writeFile(options.file, content)
         expect((await BackupPeers.load(options)).ids).toEqual([])
       }),

@@ -99,8 +99,7 @@ export interface Administrator {
 
 /** On whose behalf a use case runs. An account's scopes and quotas are part of its store. */
 export type Caller =
-  | Administrator
-  | { readonly account: string; readonly requests: RequestStore; readonly records?: undefined }
+  Administrator | { readonly account: string; readonly requests: RequestStore; readonly records?: undefined }
 
 /** The use cases that every caller has. */
 export type ClaimHandlers = Pick<Operations, 'bulk' | 'editPins' | 'undo' | 'history' | 'operations'>

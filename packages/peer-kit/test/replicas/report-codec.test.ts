@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { DEVIATIONS, decodeReportChunk, decodeReportRequest, RECONCILER_ROLES } from '../../src/rpc/replica-report.ts'
 
@@ -8,12 +8,12 @@ const chunk = fc.oneof(
   fc.record({ type: fc.constant('end'), error: fc.string(), isBehind: fc.boolean() }),
 )
 
-it('a report chunk round-trips through the codec', () => {
-  fc.assert(fc.property(chunk, (sent) => void expect(decodeReportChunk(JSON.stringify(sent))).toEqual(sent)))
+it('a report chunk round-trips through the codec', async () => {
+  await fc.assert(fc.property(chunk, (sent) => void expect(decodeReportChunk(JSON.stringify(sent))).toEqual(sent)))
 })
 
-it('a malformed chunk is rejected', () => {
-  fc.assert(
+it('a malformed chunk is rejected', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.json(), fc.string()), (text) => {
       expect(() => decodeReportChunk(text)).toThrow()
       expect(() => decodeReportRequest(text)).toThrow()

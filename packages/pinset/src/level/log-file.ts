@@ -14,7 +14,7 @@ const LAST = 4
  */
 export function* logRecords(bytes: Buffer): Generator<Buffer, boolean> {
   let fragments: Buffer[] = []
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const left = BLOCK - (at % BLOCK)
     if (left < HEADER) {
       at += left

@@ -91,7 +91,7 @@ export class IndexStore {
   }
 
   async *#entries(after: Buffer, lt: Buffer): AsyncGenerator<readonly { key: Buffer; pin: CidText; value: string }[]> {
-    for (let gt: Buffer | undefined = after; gt !== undefined; ) {
+    for (let gt: Buffer | undefined = after; gt !== undefined;) {
       const range: { gt: Buffer; lt: Buffer; limit: number } = { gt, lt, limit: CHUNK }
       const entries = await this.#use(async (level) =>
         (await level.iterator(range).all()).map(([key, value]) => ({ key, pin: pinIn(key), value })),

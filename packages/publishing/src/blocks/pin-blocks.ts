@@ -53,7 +53,7 @@ async function* descendants(deps: WalkDeps, root: CID, isShard: boolean): AsyncG
     data: isIdentity(cid) ? cid.multihash.digest : await unlessMissing(deps, deps.read(cid.toString())),
   })
   try {
-    for (const pending = root.code === RAW ? [] : [root]; pending.length > 0; )
+    for (const pending = root.code === RAW ? [] : [root]; pending.length > 0;)
       for (const { cid, data } of await Promise.all(pending.splice(-CONCURRENCY).map(read))) {
         if (data === undefined) continue
         const isLeaf = leafFlags(cid, data)

@@ -74,7 +74,7 @@ export class Applier {
   }
 
   #addBatches(entries: readonly Entry[]): void {
-    for (let i = 0; i < entries.length; ) {
+    for (let i = 0; i < entries.length;) {
       const end = batchEnd(entries, i)
       this.#add({ type: 'apply', entries: i === 0 && end === entries.length ? entries : entries.slice(i, end) })
       i = end
@@ -128,7 +128,7 @@ export class Applier {
 
   async #apply(entries: readonly Entry[]): Promise<void> {
     const results: ApplyResult[] = []
-    for (let i = 0; i < entries.length; ) {
+    for (let i = 0; i < entries.length;) {
       const end = runEnd(entries, i)
       const run = i === 0 && end === entries.length ? entries : entries.slice(i, end)
       for (const result of await this.#applyRun(run)) results.push(result)

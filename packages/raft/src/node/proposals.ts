@@ -5,8 +5,7 @@ import { Caller } from './callers.ts'
 
 type ProposalInput = Extract<RaftInput, { type: 'propose' | 'conf-change' }>
 type ProposalContent =
-  | Pick<Extract<RaftInput, { type: 'propose' }>, 'type' | 'data'>
-  | { type: 'conf-change'; change: ConfChange }
+  Pick<Extract<RaftInput, { type: 'propose' }>, 'type' | 'data'> | { type: 'conf-change'; change: ConfChange }
 
 interface Proposal {
   readonly input: ProposalInput

@@ -204,7 +204,7 @@ const ZEROS = Buffer.alloc(64 << 10)
 
 /** The offset just past the last non-zero byte after `from`. */
 function lastNonZero(bytes: Buffer, from: number): number | undefined {
-  for (let end = bytes.length; end > from; ) {
+  for (let end = bytes.length; end > from;) {
     const start = Math.max(from, end - ZEROS.length)
     if (bytes.compare(ZEROS, 0, end - start, start, end) !== 0) {
       for (let at = end; at > start; at--) if (bytes[at - 1] !== 0) return at

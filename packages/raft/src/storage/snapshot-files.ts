@@ -249,7 +249,7 @@ async function readEnds(file: OpenFile, path: string): Promise<{ meta: SnapshotM
 
 async function* readData(file: OpenFile, path: string, size: number, crc: number): AsyncGenerator<Uint8Array> {
   let seen = 0
-  for (let at = 0; at < size; ) {
+  for (let at = 0; at < size;) {
     // Allocate a buffer per chunk, since the consumer may keep it.
     const chunk = Buffer.allocUnsafeSlow(Math.min(READ_BYTES, size - at))
     const read = await file.read(chunk, HEAD_BYTES + at)

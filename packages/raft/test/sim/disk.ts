@@ -21,8 +21,7 @@ export type Write = Pick<RaftOutput, 'snapshot' | 'truncateFrom' | 'entries' | '
 
 /** An atomic disk operation. Steps become durable in order. Installing a snapshot takes several steps. */
 type Step =
-  | { readonly type: 'snapshot'; readonly snapshot: SimSnapshot }
-  | { readonly type: 'log'; readonly write: Write }
+  { readonly type: 'snapshot'; readonly snapshot: SimSnapshot } | { readonly type: 'log'; readonly write: Write }
 
 /** The latest stored configuration, committed or not. */
 export function configurationIn({ entries, snapshot }: Stored): Configuration {

@@ -31,7 +31,7 @@ export class EventQueue<T> {
     const last = heap.pop()
     if (first === undefined || last === undefined || heap.length === 0) return first
     heap[0] = last
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       let least = at
       const left = 2 * at + 1
       if (left < heap.length && this.#isBefore(left, least)) least = left

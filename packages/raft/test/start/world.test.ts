@@ -1,5 +1,5 @@
 import { casesOf } from '@cluster/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { World } from './world.ts'
 
@@ -25,7 +25,7 @@ function run(world: World, steps: readonly (readonly [string, number, number])[]
 }
 
 describe.each(lists.map((list) => [list.length, list] as const))('a list of %i', (_, list) => {
-  test('forms one group, which keeps acknowledged entries while disk losses stay within its tolerance', () => {
+  test('forms one group, which keeps acknowledged entries while disk losses stay within its tolerance', async () => {
     const property = fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const world = new World(list, { waitsForAll: true })
       run(world, steps, true)
@@ -33,16 +33,16 @@ describe.each(lists.map((list) => [list.length, list] as const))('a list of %i',
       expect(world.groups.size).toBe(1)
       expect(world.wiped.size).toBe(0)
     })
-    fc.assert(property, { numRuns: casesOf(2_000) })
+    await fc.assert(property, { numRuns: casesOf(2_000) })
   })
 
-  test('forms one group when a quorum bootstraps without the others and no disk is lost', () => {
+  test('forms one group when a quorum bootstraps without the others and no disk is lost', async () => {
     const property = fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const world = new World(list, { waitsForAll: false })
       run(world, steps, false)
       expect(world.write(() => true)).toBe(true)
       expect(world.groups.size).toBe(1)
     })
-    fc.assert(property, { numRuns: casesOf(2_000) })
+    await fc.assert(property, { numRuns: casesOf(2_000) })
   })
 })

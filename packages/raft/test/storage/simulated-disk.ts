@@ -190,7 +190,7 @@ function afterPowerCut({ durable, unsynced }: Inode, random: SeededRandom): Inod
   let bytes: Buffer = Buffer.from(durable)
   const mode = random.pick(['none', 'all', 'some'] as const)
   for (const { at, data } of mode === 'none' ? [] : unsynced) {
-    for (let from = 0; from < data.length; ) {
+    for (let from = 0; from < data.length;) {
       const to = Math.min(data.length, from + SECTOR_BYTES - ((at + from) % SECTOR_BYTES))
       if (mode === 'all' || random.chance(0.5)) bytes = overwritten(bytes, data.subarray(from, to), at + from)
       from = to

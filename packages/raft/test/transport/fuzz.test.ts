@@ -56,7 +56,7 @@ describe('a corrupt message either fails to decode or yields a value no larger t
       const bytes = withDamagedTail(random, valid, recorded)
       const decoder = new Decoder({ maxValueBytes: 100_000 })
       try {
-        for (let at = 0; at < bytes.length; ) {
+        for (let at = 0; at < bytes.length;) {
           const end = Math.min(bytes.length, at + random.int(1, 50))
           decoder.push(bytes.subarray(at, end))
           at = end

@@ -122,7 +122,7 @@ async function fetchFrom(
   options: AbortOptions,
 ): Promise<HistoryPage> {
   let isComplete = true
-  for (let after = first; ; ) {
+  for (let after = first; ;) {
     const request = { after, through }
     const page = await within(clock, PEER_TIMEOUT_MS, options, (to) =>
       callOrDefault(remote, 'history', peer, request, to),

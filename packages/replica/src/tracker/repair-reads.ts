@@ -34,7 +34,7 @@ export class RepairReads {
   async run(cid: CidText, read: (pass: ReadPass) => Promise<ReadBack>): Promise<ReadBack & { repaired: number }> {
     const damagedAfter = this.#damagedAfter.get(cid) ?? this.#passes
     this.#damagedAfter.set(cid, damagedAfter)
-    for (let repaired = 0; ; ) {
+    for (let repaired = 0; ;) {
       const pass = this.#pass()
       const isRecent = this.#passes > damagedAfter
       const found = await read(pass)

@@ -1,5 +1,5 @@
 import { PEER_STATES, type PeerState } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { type PeerSpace, usableBytesOf } from '../../src/capacity/usable.ts'
 

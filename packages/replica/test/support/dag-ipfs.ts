@@ -99,7 +99,7 @@ export class DagIpfs {
   }
 
   *#walk(root: string): Generator<CID> {
-    for (const pending = [parseCid(root)]; pending.length > 0; ) {
+    for (const pending = [parseCid(root)]; pending.length > 0;) {
       const [cid] = pending.splice(-1) as [CID]
       yield cid
       const data = this.stored.get(keyOf(cid))

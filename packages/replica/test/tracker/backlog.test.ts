@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Backlog } from '../../src/tracker/backlog.ts'
 import { newOperation, type Operation, PLAIN_SHAPE } from '../../src/tracker/operation.ts'
@@ -32,7 +32,7 @@ const steps = fc.oneof(
 )
 
 describe('a backlog', () => {
-  it('behaves like a Map under any sequence of operations', () => {
+  it('behaves like a Map under any sequence of operations', async () => {
     const agree = fc.property(fc.array(steps, { maxLength: 60, size: 'max' }), (all) => {
       const backlog = new Backlog()
       const model = new Map<string, Operation>()
@@ -56,7 +56,7 @@ describe('a backlog', () => {
         for (const cid of 'abcdefgh') expect(backlog.get(cid)).toEqual(model.get(cid))
       }
     })
-    fc.assert(agree, { numRuns: 50 })
+    await fc.assert(agree, { numRuns: 50 })
   })
 
   it('continues an iteration after its next pages have been freed', () => {

@@ -1,5 +1,5 @@
 import { type CidText, pinOf, withRequesters } from '@cluster/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { defaultTrackerConfig } from '../../src/tracker/config.ts'
 import { FRONT_MAX } from '../../src/tracker/fair-queue.ts'
@@ -72,7 +72,7 @@ describe('the queue', () => {
     expect(places).toEqual(['queued', 'queued', 'full', 'queued', 'queued'])
   })
 
-  it('neither loses nor miscounts a pin', () => {
+  it('neither loses nor miscounts a pin', async () => {
     const step = fc.record({
       type: fc.constantFrom('push', 'push', 'delete', 'take'),
       account: fc.constantFrom(NO_ACCOUNT, 'a', 'b'),
@@ -94,7 +94,7 @@ describe('the queue', () => {
           )
       }
     })
-    fc.assert(agrees)
+    await fc.assert(agrees)
   })
 })
 

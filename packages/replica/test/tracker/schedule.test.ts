@@ -1,5 +1,5 @@
 import { VirtualClock } from '@cluster/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   NO_ACCOUNT,

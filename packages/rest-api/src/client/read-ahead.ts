@@ -65,7 +65,7 @@ export async function readAhead(
   signal?.addEventListener('abort', stop)
   let hasEnded = false
   try {
-    for (let left = bytes; left > 0 && !hasEnded && !signal?.aborted; ) {
+    for (let left = bytes; left > 0 && !hasEnded && !signal?.aborted;) {
       const pending = pieces.next()
       read.push(pending)
       const result = await Promise.race([limit.promise, pending])

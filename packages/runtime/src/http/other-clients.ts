@@ -34,6 +34,5 @@ export function configureOtherClients(): void {
     ),
   )
   Object.assign(env, variables)
-  // @ts-expect-error: @types/node 24.10 does not declare it.
   http.setGlobalProxyFromEnv(variables)
 }

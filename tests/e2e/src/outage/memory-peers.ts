@@ -74,7 +74,7 @@ export class MemoryPeers implements ThreePeers {
     }
     const result = work()
     result.then(end, end)
-    for (const limit = this.now() + LIMIT_MS; !isOver; ) {
+    for (const limit = this.now() + LIMIT_MS; !isOver;) {
       if (this.now() > limit) {
         this.#http.closeConnections()
         throw new Error(`not done after ${LIMIT_MS} ms`)

@@ -43,7 +43,7 @@ export class SteadyUploads {
   /** Resolves when `count` more uploads have ended, successfully or not. */
   async next(count: number): Promise<void> {
     const ended = () => this.acknowledged.size + this.faults.length
-    for (const wanted = ended() + count; ended() < wanted; ) await this.#peers.pause(this.#intervalMs / 4)
+    for (const wanted = ended() + count; ended() < wanted;) await this.#peers.pause(this.#intervalMs / 4)
   }
 
   async stop(): Promise<void> {

@@ -39,7 +39,7 @@ export class ShardCheck {
     // may not have yet in a new cluster.
     if (this.#plannedAt !== undefined && this.#former.size === 0) return
     // Repeat, because a restored cluster DAG node can link to further missing shards or nodes.
-    for (let hasRestored = true; hasRestored; ) {
+    for (let hasRestored = true; hasRestored;) {
       hasRestored = false
       for (const cid of await this.#partsOf(root, options)) {
         const stored = await deps.state.get(cid)

@@ -2,7 +2,7 @@ import { hasherNamed } from '@cluster/importer'
 import { type AddedOutput, type AddOptions, ClusterError } from '@cluster/interface'
 import * as CarBufferWriter from '@ipld/car/buffer-writer'
 import * as dagCbor from '@ipld/dag-cbor'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -77,7 +77,7 @@ it('accepts exactly the complete files, in any order of blocks, and reads nothin
   const reads = [...world.peers.values()].map(({ ipfs }) => vi.spyOn(ipfs, 'blockGet'))
   const files = fc.oneof(fc.shuffledSubarray([...ALL, x, folder], { minLength: 5 }), fc.shuffledSubarray(ALL))
   await fc.assert(
-    fc.asyncProperty(files, async (blocks) => {
+    fc.property(files, async (blocks) => {
       for (const { ipfs } of world.peers.values()) ipfs.blocks.clear()
       for (const read of reads) read.mockClear()
       const adding = add(root, blocks)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { FailureDomains } from '../../../src/holdings/domains.ts'
 import { Balance, withPeerReplaced } from '../../../src/placement/allocator/balance.ts'
@@ -84,8 +84,8 @@ describe('rebalancing', () => {
   const peers = ['a', 'b', 'c', 'd', 'e']
   const pinsOf = fc.array(fc.subarray(peers, { minLength: 1, maxLength: 4 }), { maxLength: 100 })
   const spaces = fc.record(Object.fromEntries(peers.map((peer) => [peer, fc.integer({ min: 1, max: 20 })])))
-  it('performs the planned moves, keeps the replica count, and terminates', () => {
-    fc.assert(
+  it('performs the planned moves, keeps the replica count, and terminates', async () => {
+    await fc.assert(
       fc.property(pinsOf, spaces, fc.array(fc.nat(1_000_000), { minLength: 100 }), (pins, space, sizes) => {
         let now = settled(pins, space, {}, { sizes })
         for (const { peer, planned, plannedBytes } of now.planned)

@@ -1,6 +1,6 @@
 import { type PeerId, pinOf } from '@cluster/interface'
 import { casesOf } from '@cluster/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { DEVIATIONS } from '../../../../peer-kit/src/rpc/replica-report.ts'
 import { cidOf } from '../../../../replica/test/support/cids.ts'
@@ -205,8 +205,8 @@ describe('any plan', () => {
       return { ...rest, max: rest.min + extra, states: Object.fromEntries(allocated) }
     })
 
-  it('removes a possible holder only if the remaining peers have confirmed the minimum', () => {
-    fc.assert(
+  it('removes a possible holder only if the remaining peers have confirmed the minimum', async () => {
+    await fc.assert(
       fc.property(cases, (of) => {
         const { move, observed } = planOf(of)
         if (move === undefined) return
@@ -220,8 +220,8 @@ describe('any plan', () => {
     )
   })
 
-  it('lowers the number of regions only if the last peer of one leaves it', () => {
-    fc.assert(
+  it('lowers the number of regions only if the last peer of one leaves it', async () => {
+    await fc.assert(
       fc.property(cases, (of) => {
         const { move, observed } = planOf(of)
         const stays = (peer: PeerId) => !['draining', 'leaving', 'removed'].includes(of.dispositions[peer] ?? '')
@@ -235,8 +235,8 @@ describe('any plan', () => {
     )
   })
 
-  it('comes to an end even if no new peer can store the pin', () => {
-    fc.assert(
+  it('comes to an end even if no new peer can store the pin', async () => {
+    await fc.assert(
       fc.property(cases, fc.constantFrom<ReplicaState>('no-space', 'rejected', 'damaged'), (of, fault) => {
         let { allocations, states } = of
         for (let step = 0; step < 12; step++) {
@@ -252,8 +252,8 @@ describe('any plan', () => {
     )
   })
 
-  it('converges when the new peers fetch the pin', () => {
-    fc.assert(
+  it('converges when the new peers fetch the pin', async () => {
+    await fc.assert(
       fc.property(cases, (of) => {
         let { allocations, states } = of
         for (let step = 0; step < 8; step++) {

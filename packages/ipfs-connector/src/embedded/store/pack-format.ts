@@ -87,7 +87,7 @@ export async function listRecords(
   let isWhole = true
   let ahead: Buffer = Buffer.alloc(0)
   let windowBytes = MAX_HEADER_BYTES
-  for (let at = part.offset; at < end; ) {
+  for (let at = part.offset; at < end;) {
     if (ahead.length < Math.min(MAX_HEADER_BYTES, end - at)) {
       ahead = await read({ pack, offset: at, length: Math.min(windowBytes, end - at) })
     }

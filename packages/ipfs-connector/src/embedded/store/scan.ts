@@ -22,7 +22,7 @@ export async function scanPacks(store: BlockStore, options: ScanOptions): Promis
   const { damages } = index
   const isAccounted = () => !index.hasLegacy && index.reindexFrom === undefined && index.damages === damages
   let [atPack = 0, atOffset = 0] = options.from
-  for (let hasMoved = true; hasMoved; ) {
+  for (let hasMoved = true; hasMoved;) {
     hasMoved = false
     const lengths = await turns.run(() => store.syncPack().then(() => new Map(index.lengths)))
     const isBeyond = ({ pack, offset }: Extent) => offset > (lengths.get(pack) ?? 0)
