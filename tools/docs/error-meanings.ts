@@ -51,6 +51,11 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   BACKUPS_EXPOSED:
     'a backup, or a peer that enters the cluster, would put backups on an IPFS node that serves strangers',
   VERSION_REFUSED: 'an upload with `keep` is empty, has several roots, or has the name of a website or of a backup',
+  BUCKET_NOT_FOUND: 'the account has no such bucket',
+  BUCKET_NOT_EMPTY: 'a bucket with objects cannot be removed',
+  OBJECT_NOT_FOUND: 'the bucket has no object with this key',
+  UPLOAD_NOT_FOUND: 'a multipart upload is complete, aborted or expired',
+  CONDITION_FAILED: 'the `If-Match` or `If-None-Match` of a write does not hold',
   NAME_NOT_FOUND: 'the name stands for no content',
   NAME_AMBIGUOUS: 'the times of the pins with a name do not tell which is the newest',
   NAME_CHANGED: 'the name of an upload does not stand for the CID in `if-current`',

@@ -227,6 +227,27 @@ export const ERRORS: ErrorTable = {
     text: ({ id }) => `pin request ${JSON.stringify(id)} not found`,
     fix: 'list the requests with `ipfs-cluster-ctl requests ls`',
   },
+  BUCKET_NOT_FOUND: {
+    text: ({ bucket }) => `bucket ${JSON.stringify(bucket)} not found`,
+    fix: 'list the buckets with `ipfs-cluster-ctl buckets ls`',
+  },
+  BUCKET_NOT_EMPTY: {
+    text: ({ bucket, objects }) => `bucket ${JSON.stringify(bucket)} is not empty: it has ${objects} objects`,
+    fix: 'delete its objects first',
+  },
+  OBJECT_NOT_FOUND: {
+    text: ({ bucket, key }) => `bucket ${JSON.stringify(bucket)} has no object ${JSON.stringify(key)}`,
+    fix: 'list the objects with `ipfs-cluster-ctl ls s3://BUCKET`',
+  },
+  UPLOAD_NOT_FOUND: {
+    text: ({ id }) => `multipart upload ${JSON.stringify(id)} not found: it may be complete, aborted or expired`,
+    fix: 'start the upload again',
+  },
+  CONDITION_FAILED: {
+    text: ({ bucket, key }) =>
+      `the object ${JSON.stringify(key)} in bucket ${JSON.stringify(bucket)} does not meet the condition of the write`,
+    fix: 'read the object again, and decide by its current ETag',
+  },
   BACKUPS_EXPOSED: {
     text: ({ why }) => why,
     fix: 'give that peer an embedded node whose `network` is private or fetching, or set ipfs_connector.ipfshttp.private_swarm if its Kubo is in a private swarm. To accept that anyone who learns its CID can read a backup, run `ipfs-cluster-ctl public-backups allow` once, on a running cluster',

@@ -102,6 +102,30 @@ export {
   isAccountLine,
   type RestoreOptions,
 } from './backup.ts'
+export {
+  type Body,
+  type Bucket,
+  type BucketApi,
+  CHECKSUM_ALGORITHMS,
+  type Checksum,
+  type ChecksumKind,
+  type ChooseParts,
+  type Digests,
+  isBucketName,
+  KEY_BYTES_MAX,
+  type KeyPage,
+  type KeyQuery,
+  type ListedObject,
+  type MultipartUpload,
+  type ObjectHeaders,
+  type ObjectName,
+  PAGE_MAX,
+  PARTS_MAX,
+  type StoredObject,
+  type UploadedPart,
+  type UploadName,
+  type WriteCondition,
+} from './buckets.ts'
 export { cidTypoHint, isCommonCid, isCompleteCid, isPathNamespace, PATH_NAMESPACES } from './cid-text.ts'
 export type {
   BatchedWrite,
