@@ -89,6 +89,7 @@ it.each([
   ['tokens create alice --max-bytes 1MB', 'needs both --upload and --max-bytes'],
   ['tokens create alice --upload --max-bytes 0', 'expected a size above zero'],
   ['tokens create alice --upload --max-bytes 1MB --scopes read', 'an upload token has no scopes'],
+  ['tokens create alice --s3 --upload --max-bytes 1MB', '--upload and --s3 cannot be combined'],
   ['--json accounts ls --csv', 'cannot be combined'],
   [`tokens revoke ${TOKEN}`, 'this is a token, not its ID'],
   ['requests ls --cid=', 'invalid cid'],
@@ -121,6 +122,16 @@ it('requests ls marks only a final failure', async () => {
   const { ctl } = await startApi(() => ({ requests: [{ status: 'failed', final: true }, { status: 'failed' }] }))
   const lines = (await ctl('requests ls')).stdout.trimEnd().split('\n')
   expect(lines.map((line) => line.endsWith(' | Final: yes'))).toEqual([true, false])
+})
+
+it('tokens create --s3 prints only two variables on stdout, and tokens ls marks the key', async () => {
+  const key = { access_key_id: 'IPFSC01', secret_access_key: TOKEN }
+  const { ctl, seen } = await startApi(({ pathname }) => (pathname === '/tokens' ? [key, {}] : key))
+  const { stdout, stderr } = await ctl('tokens create alice --s3')
+  expect(stdout).toBe(`AWS_ACCESS_KEY_ID=IPFSC01\nAWS_SECRET_ACCESS_KEY=${TOKEN}\n`)
+  expect(stderr).not.toContain(TOKEN)
+  expect(JSON.parse(seen[0]?.body ?? '')).toEqual({ account: 'alice', scopes: ['read', 'pin', 'unpin', 'add'] })
+  expect((await ctl('tokens ls')).stdout.match(/S3 key: \w+/g)).toEqual(['S3 key: IPFSC01'])
 })
 
 it('only an upload token is used up by its use', async () => {

@@ -34,7 +34,7 @@ import type { AccountDeps } from './deps.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import { publicPage } from './shapes.ts'
 import type { TokenUses } from './token-uses.ts'
-import { authenticate, Tokens } from './tokens.ts'
+import { authenticate, authenticateKey, Tokens } from './tokens.ts'
 import type { AccountsUpgrade } from './upgrade.ts'
 
 export function accountOf({ store }: AccountDeps, { name, createdAt, quota, suspendedAt }: StoredAccount): Account {
@@ -105,6 +105,10 @@ export class Accounts implements AccountsApi {
 
   authenticate(token: string): AccessToken {
     return authenticate(this.#deps, token)
+  }
+
+  authenticateKey(accessKeyId: string): ReturnType<AccountsApi['authenticateKey']> {
+    return authenticateKey(this.#deps, accessKeyId)
   }
 
   catchUp(options: AbortOptions = {}): Promise<void> {

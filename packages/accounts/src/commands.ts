@@ -143,7 +143,7 @@ export type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>
 export function versionOf(command: Command): number {
   if (command.type === 'compared') return 3
   if (command.type === 'account') return command.account.suspendedAt === undefined ? 1 : 2
-  if (command.type === 'token') return isTemporary(command.token) ? 2 : 1
+  if (command.type === 'token') return command.token.secret !== undefined ? 3 : isTemporary(command.token) ? 2 : 1
   return TYPES_SINCE_VERSION_2.has(command.type) ? 2 : 1
 }
 

@@ -41,6 +41,8 @@ export const tokenRecord = z.object({
   revokedAt: time.optional(),
   /** SHA-256 of the token. A slow hash would add nothing, since a token has 256 random bits. */
   hash: z.string().regex(/^[0-9a-f]{64}$/),
+  /** Set for an S3 key. A signature can only be verified with the secret itself. */
+  secret: z.string().optional(),
   /** The IDs of the tokens that this one was made from: first the one that an administrator issued, last its parent. */
   ancestors: z.array(recordId).min(1).max(TOKEN_DEPTH_MAX).readonly().optional(),
   maxBytes: count.optional(),

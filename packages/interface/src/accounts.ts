@@ -49,6 +49,8 @@ export interface AccessToken {
   readonly parent?: string | undefined
   /** Set for an upload token, which has no scopes, and allows one upload of files with this total size. */
   readonly maxBytes?: number | undefined
+  /** Set for an S3 key, which signs requests to the S3 API, and is no bearer token. */
+  readonly accessKeyId?: string | undefined
   /** Set in lists. A use through another peer can take about a minute to appear. */
   readonly lastUsedAt?: number | undefined
 }
@@ -56,6 +58,12 @@ export interface AccessToken {
 export interface NewAccessToken extends AccessToken {
   /** The bearer token. Only its hash is stored, so it cannot be shown again. */
   readonly token: string
+}
+
+export interface NewS3Key extends AccessToken {
+  readonly accessKeyId: string
+  /** Only the creation of the key returns it. */
+  readonly secretAccessKey: string
 }
 
 export type TokenOptions = Pick<AccessToken, 'account' | 'scopes' | 'expiresAt'> & {
@@ -69,6 +77,9 @@ export interface TokenApi {
   /** Includes expired and revoked tokens. */
   list(account?: string, options?: AbortOptions): Promise<readonly AccessToken[]>
   create(token: TokenOptions | UploadTokenOptions, options?: ChangeOptions): Promise<NewAccessToken>
+  /** A key administers nothing, so `admin` stands for the other scopes. Throws ACCOUNTS_UNSUPPORTED. */
+  createS3Key(key: TokenOptions, options?: ChangeOptions): Promise<NewS3Key>
+  /** `id` may also be an access key ID. */
   revoke(id: string, options?: ChangeOptions): Promise<AccessToken>
 }
 
@@ -181,6 +192,8 @@ export interface Authenticator {
    * `unknown` as the reason may also mean that the token was created a moment ago on another peer.
    */
   authenticate(token: string): AccessToken
+  /** Finds an S3 key, and throws like `authenticate`. The caller has proved nothing until it verifies the signature. */
+  authenticateKey(accessKeyId: string): { readonly token: AccessToken; readonly secret: string }
   /** Resolves when this peer has every write that was acknowledged before the call. */
   catchUp(options?: AbortOptions): Promise<void>
   /** Counts one API request towards the account's rate. One that is slightly over it waits for its turn. Throws RATE_LIMITED. */

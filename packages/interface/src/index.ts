@@ -21,6 +21,7 @@ export {
   NAME_MATCHES,
   type NameMatch,
   type NewAccessToken,
+  type NewS3Key,
   type PinRequest,
   QUOTA_NAMES,
   type Quota,

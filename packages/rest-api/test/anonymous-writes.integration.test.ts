@@ -32,6 +32,7 @@ const INPUTS = new Map<Route, { query?: string; body?: string }>([
   [ROUTES.createAccount, { body: '{"name":"acme"}' }],
   [ROUTES.setQuota, { body: '{"quota":{}}' }],
   [ROUTES.createUploadToken, { body: '{"account":"acme","max_bytes":1}' }],
+  [ROUTES.createS3Key, { body: '{"account":"acme","scopes":["read"]}' }],
   [ROUTES.createToken, { body: '{"account":"acme","scopes":["read"]}' }],
 ])
 

@@ -53,6 +53,7 @@ export function withAccounts<Api extends Partial<ClusterApi>>(api: Api) {
     isCaughtUp: true,
     onChange: () => () => {},
     authenticate: (text) => (text === UPLOAD_TOKEN ? { ...TOKEN, scopes: [], maxBytes: 100 } : TOKEN),
+    authenticateKey: () => ({ token: TOKEN, secret: 'secret' }),
     catchUp: async () => {},
     admit: async () => {},
     recordUse: () => {},
@@ -69,6 +70,7 @@ export function withAccounts<Api extends Partial<ClusterApi>>(api: Api) {
     tokensFor: () => ({
       list: (...args) => accounts.tokens(...args),
       create: (wanted, options) => accounts.createToken({ scopes: [], ...wanted }, options),
+      createS3Key: async () => ({ ...TOKEN, accessKeyId: 'IPFSCFEDCBA9876543210', secretAccessKey: 'secret' }),
       revoke: (...args) => accounts.revokeToken(...args),
     }),
     requests: async () => PAGE,

@@ -26,6 +26,7 @@ const WITHOUT_PARAMETERS: readonly Route[] = [
   ROUTES.setQuota,
   ROUTES.createToken,
   ROUTES.createUploadToken,
+  ROUTES.createS3Key,
   ROUTES.missingBlocks,
   ROUTES.tar,
 ]

@@ -1,17 +1,20 @@
 import { Args, Flags } from '@cluster/cli'
-import { millisOf, SCOPES, TOKEN_PREFIX } from '@cluster/interface'
+import { type AccessToken, millisOf, type NewS3Key, SCOPES, TOKEN_PREFIX } from '@cluster/interface'
 import { ROUTES } from '@cluster/interface/api'
 import { choicesArgument, eachArgument, expireArgument, requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { listedTokenText, tokenText } from '../format/accounts.ts'
 import { escapeStrings } from '../format/escape.ts'
 import { bytesOf } from '../quota-flags.ts'
-import { requireAccounts } from '../unknown-route.ts'
+import { requireAccounts, requireRoute } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 
 const { codec } = ROUTES.revokeToken.answer
 const accountOf = (name: string | undefined): string => requiredArgument(name, 'the name of an account')
 const DEFAULT_SCOPES = SCOPES.filter((scope) => scope !== 'admin')
+
+const keyVariables = ({ accessKeyId, secretAccessKey }: NewS3Key): string =>
+  `AWS_ACCESS_KEY_ID=${accessKeyId}\nAWS_SECRET_ACCESS_KEY=${secretAccessKey}`
 
 const sizeFlag = Flags.custom<number>({
   parse: async (text) => {
@@ -22,7 +25,7 @@ const sizeFlag = Flags.custom<number>({
 })
 
 export class TokensCreate extends BaseCommand {
-  static override summary = 'Create an access token for an account'
+  static override summary = 'Create an access token or an S3 key for an account'
   static override description = `
 The token is shown once: the cluster stores only its hash. It is the only text
 on standard output, so a script can capture it. Errors go to standard error.
@@ -35,8 +38,13 @@ more scopes than yours or expire later, and is revoked when yours is.
 An upload token allows one "POST /upload" and nothing else, so you can give it
 to a web page. A failed upload also uses it up.
 
+An S3 key is printed as two environment variables, and works only with the S3
+API. It needs the scope read to list and download, add to upload, and unpin to
+overwrite or delete. The peers store its secret, but never show it again.
+
 $ TOKEN=$(ipfs-cluster-ctl tokens create alice --expire-in 90d --label laptop)
 $ ipfs-cluster-ctl tokens create website --scopes read,add --label ci
+$ export $(ipfs-cluster-ctl tokens create alice --s3)
 $ ipfs-cluster-ctl tokens create --upload --max-bytes 10MB --expire-in 5m`
   static override argsUsage = '[account]'
   static override args = { account: Args.string() }
@@ -51,6 +59,7 @@ $ ipfs-cluster-ctl tokens create --upload --max-bytes 10MB --expire-in 5m`
         "Time until the token expires, such as 12h or 90d. Default: never; at most 30d with an account's token, and 15m with --upload",
     }),
     label: Flags.string({ description: 'A note on what the token is for' }),
+    s3: Flags.boolean({ description: 'Create a key for the S3 API' }),
     upload: Flags.boolean({ description: 'Create an upload token. Needs --max-bytes' }),
     'max-bytes': sizeFlag({
       helpValue: 'SIZE',
@@ -63,6 +72,7 @@ $ ipfs-cluster-ctl tokens create --upload --max-bytes 10MB --expire-in 5m`
   async run(): Promise<void> {
     const { args, flags } = await this.parse(TokensCreate)
     const { upload = false, 'max-bytes': maxBytes, label } = flags
+    if (upload && flags.s3) throw new ClientError('', '--upload and --s3 cannot be combined. Fix: omit one of them')
     if (upload !== (maxBytes !== undefined))
       throw new ClientError('', 'an upload token needs both --upload and --max-bytes')
     if (upload && flags.scopes !== undefined)
@@ -76,15 +86,23 @@ $ ipfs-cluster-ctl tokens create --upload --max-bytes 10MB --expire-in 5m`
     const who = await requireAccounts(caller())
     const own = who?.isAdministrator ? undefined : who?.token
     const options = { account: accountOf(args.account ?? flags.account ?? own?.account), expiresAt, label }
-    const created =
-      maxBytes === undefined
-        ? await requireAccounts(client.createToken({ ...options, scopes: scopes ?? own?.scopes ?? DEFAULT_SCOPES }))
-        : await requireAccounts(client.createUploadToken({ ...options, maxBytes }))
-    out.value(created, ROUTES.createToken.answer.codec, ({ token }) => token)
-    if (!out.isJson)
+    const scoped = { ...options, scopes: scopes ?? own?.scopes ?? DEFAULT_SCOPES }
+    const remind = (created: AccessToken, what: string) => {
+      if (out.isJson) return
       process.stderr.write(
-        `${tokenText(escapeStrings(created), this.now())}\nSave the token now: it cannot be shown again.\n`,
+        `${tokenText(escapeStrings(created), this.now())}\nSave the ${what} now: it cannot be shown again.\n`,
       )
+    }
+    if (flags.s3) {
+      const key = await requireRoute('has no S3 keys', client.createS3Key(scoped))
+      out.value(key, ROUTES.createS3Key.answer.codec, keyVariables)
+      return remind(key, 'secret')
+    }
+    const created = await requireAccounts(
+      maxBytes === undefined ? client.createToken(scoped) : client.createUploadToken({ ...options, maxBytes }),
+    )
+    out.value(created, ROUTES.createToken.answer.codec, ({ token }) => token)
+    remind(created, 'token')
   }
 }
 
@@ -115,7 +133,8 @@ export class TokensRevoke extends BaseCommand {
   static override summary = 'Revoke tokens'
   static override description = `
 A revocation cannot be undone. The account's pins stay. "tokens ls" lists the
-IDs, and "accounts show" with a token prints the ID of that token.
+IDs, and "accounts show" with a token prints the ID of that token. An S3 key can
+also be named by its access key ID.
 
 An account's token can revoke every token that it lists, including itself.
 Revoking it also revokes the tokens that were created with it.`
@@ -125,7 +144,10 @@ Revoking it also revokes the tokens that were created with it.`
     const { argv, flags } = await this.parse(TokensRevoke)
     const ids = eachArgument(argv, (id) => requiredArgument(id, 'the ID of a token: "tokens ls" lists them'))
     if (ids.some((id) => id.startsWith(TOKEN_PREFIX)))
-      throw new ClientError('', 'this is a token, not its ID. Fix: run "accounts show" with the token to see the ID')
+      throw new ClientError(
+        '',
+        'this is a token, not its ID. Fix: run "accounts show" with the token to see the ID. For an S3 key, give its access key ID',
+      )
     const { client, out } = await this.session(flags)
     await this.forEach(ids, async (id) =>
       out.value(await requireAccounts(client.revokeToken(id)), codec, (token) => tokenText(token, this.now())),

@@ -56,7 +56,7 @@ function tokenState({ maxBytes, lastUsedAt, revokedAt, expiresAt }: AccessToken,
 }
 
 export function tokenText(token: AccessToken, nowMs: number): string {
-  const { id, account, label, scopes, maxBytes, createdAt, expiresAt } = token
+  const { id, account, label, scopes, maxBytes, accessKeyId, createdAt, expiresAt } = token
   return [
     id,
     account,
@@ -65,6 +65,7 @@ export function tokenText(token: AccessToken, nowMs: number): string {
     maxBytes === undefined ? `Scopes: ${scopes.join(',')}` : `Upload: up to ${bytesText(maxBytes)}`,
     `Exp: ${timeText(expiresAt)}`,
     `Created: ${timeText(createdAt)}`,
+    ...(accessKeyId === undefined ? [] : [`S3 key: ${accessKeyId}`]),
   ].join(' | ')
 }
 

@@ -57,6 +57,7 @@ export function lateAccounts(config: ServiceConfig, logger: Logger): LateAccount
         return () => void listeners.delete(listener)
       },
       authenticate: (token) => real().authenticate(token),
+      authenticateKey: (accessKeyId) => real().authenticateKey(accessKeyId),
       admit: async (...args) => real().admit(...args),
       catchUp: async (...args) => real().catchUp(...args),
       tokensFor: (holder) => real().tokensFor(holder),

@@ -1,6 +1,7 @@
 import type {
   Account,
   NewAccessToken,
+  NewS3Key,
   PinOptions,
   PinRequest,
   Quota,
@@ -25,6 +26,8 @@ export interface AccountCalls {
   setQuota(name: string, change: QuotaChange, options?: CallOptions): Promise<Account>
 
   createToken(token: TokenOptions, options?: CallOptions): Promise<NewAccessToken>
+  /** Creates a key for the S3 API. `tokens` lists it, and `revokeToken` also takes its access key ID. */
+  createS3Key(key: TokenOptions, options?: CallOptions): Promise<NewS3Key>
   /** Creates a token for one `POST /upload`. `account` defaults to that of the client's token. */
   createUploadToken(
     token: Omit<UploadTokenOptions, 'account'> & { readonly account?: string | undefined },
@@ -48,15 +51,20 @@ export interface AccountCalls {
 
 const timeText = (ms: number | undefined) => (ms === undefined ? undefined : new Date(ms).toISOString())
 
+/** Unknown options are passed on, so that the server rejects a misspelled expiry. */
+const tokenBody = ({ expiresAt, ...others }: TokenOptions) => ({
+  ...others,
+  // The cast only drops `readonly`, which zod's type of the body lacks.
+  scopes: others.scopes as Scope[],
+  expires_at: timeText(expiresAt),
+})
+
 export const accountCalls = (exchange: Exchange, calls: RouteCalls) =>
   ({
     createAccount: async (name, quota, o) => calls.createAccount({ name, quota }, o),
     setQuota: async (name, quota, o) => calls.setQuota(name, { quota }, o),
-    // Unknown options are passed on, so that the server rejects a misspelled expiry.
-    createToken: async ({ expiresAt, ...others }, o) => {
-      // The cast only drops `readonly`, which zod's type of the body lacks.
-      return calls.createToken({ ...others, scopes: others.scopes as Scope[], expires_at: timeText(expiresAt) }, o)
-    },
+    createToken: async (token, o) => calls.createToken(tokenBody(token), o),
+    createS3Key: async (key, o) => calls.createS3Key(tokenBody(key), o),
     createUploadToken: async ({ expiresAt, maxBytes, ...others }, o) =>
       calls.createUploadToken({ ...others, max_bytes: maxBytes, expires_at: timeText(expiresAt) }, o),
     revokeToken: async (id, o) => {

@@ -19,6 +19,7 @@ const DRY_RUN = call('isDryRun')
 const REMOVAL = call('group')
 const STATUS = read('local')
 const QUOTA = keys(...QUOTA_NAMES)
+const TOKEN = keys('account', 'scopes', 'expiresAt', 'label')
 const UPLOAD = ['isIncremental', 'onProgress'] as const
 const BULK = ['isDryRun', 'purges', 'maxRemovals'] as const
 const FILTERS = ['name', 'metadata', 'after', 'before', 'limit', 'cursor'] as const
@@ -56,7 +57,8 @@ export const METHOD_OPTIONS = {
 
   createAccount: [_, QUOTA, CALL],
   setQuota: [_, QUOTA, CALL],
-  createToken: [keys('account', 'scopes', 'expiresAt', 'label'), CALL],
+  createToken: [TOKEN, CALL],
+  createS3Key: [TOKEN, CALL],
   createUploadToken: [keys('account', 'maxBytes', 'expiresAt', 'label'), CALL],
   requests: [keys(...FILTERS, 'cids', 'match', 'statuses', 'withCount'), CALL],
   setNamedPin: [_, _, PIN_OPTIONS, call('keep', 'follows')],

@@ -27,7 +27,7 @@ export type DerivedRoute = {
 
 export type UploadRoute = 'add' | 'addBlocks' | 'upload'
 export type RequestRoute = 'whoAmI' | 'requests' | 'request' | 'removeRequest' | 'setNamedPin'
-export type TokenRoute = 'tokens' | 'createToken' | 'createUploadToken' | 'revokeToken'
+export type TokenRoute = 'tokens' | 'createToken' | 'createUploadToken' | 'createS3Key' | 'revokeToken'
 
 /** For each route except the uploads, the function that turns a request into the call of a handler. */
 export type Adapters = { readonly [N in Exclude<RouteName, UploadRoute>]: AdapterOf<AnswerOf<N>> }

@@ -6,7 +6,6 @@ import {
   parseTypedTime,
   TOKEN_PREFIX,
   type TokenOptions,
-  type UploadTokenOptions,
 } from '@cluster/interface'
 import { ROUTES } from '@cluster/interface/api'
 import { isAdministrator } from '../http/authorization.ts'
@@ -38,6 +37,13 @@ function commonOptions({ token }: RestRequest, { account = token?.account, expir
   return { ...rest, account, expiresAt: typeof expiry === 'string' ? expiryOf(expiry) : undefined }
 }
 
+async function tokenOptionsOf(request: RestRequest): Promise<TokenOptions> {
+  const { scopes, ...body } = await bodyOf(ROUTES.createToken, request)
+  const wanted = { ...commonOptions(request, body), scopes }
+  if (request.token !== undefined && isAdministrator(request)) requireWeaker(wanted, request.token)
+  return wanted
+}
+
 function expiryOf(text: string): number {
   const time = parseTypedTime(text, 'utc')
   if (typeof time === 'bigint') return millisOf(time)
@@ -47,22 +53,24 @@ function expiryOf(text: string): number {
 /** Adapters for access tokens. They use no view, even for an account, since the caller's token limits them. */
 export function tokenAdapters(cluster: ServedCluster) {
   const tokens = ({ token }: RestRequest) => (accountsOf(cluster) ?? notImplemented('accounts')).tokensFor(token)
-  const create = (request: RestRequest, wanted: TokenOptions | UploadTokenOptions) => {
+  const issuer = (request: RestRequest) => {
     request.setHeader('cache-control', 'no-store')
-    return tokens(request).create(wanted, request.write)
+    return tokens(request)
   }
   return {
     tokens: (request) =>
       tokens(request).list(optionsOf(ROUTES.tokens, request.query).account, { signal: request.signal }),
     createToken: async (request) => {
-      const { scopes, ...body } = await bodyOf(ROUTES.createToken, request)
-      const wanted = { ...commonOptions(request, body), scopes }
-      if (request.token !== undefined && isAdministrator(request)) requireWeaker(wanted, request.token)
-      return create(request, wanted)
+      const wanted = await tokenOptionsOf(request)
+      return issuer(request).create(wanted, request.write)
+    },
+    createS3Key: async (request) => {
+      const wanted = await tokenOptionsOf(request)
+      return issuer(request).createS3Key(wanted, request.write)
     },
     createUploadToken: async (request) => {
       const { max_bytes: maxBytes, ...body } = await bodyOf(ROUTES.createUploadToken, request)
-      return create(request, { ...commonOptions(request, body), maxBytes })
+      return issuer(request).create({ ...commonOptions(request, body), maxBytes }, request.write)
     },
     revokeToken: (request) => {
       const { id = '' } = request.params

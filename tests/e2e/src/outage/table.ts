@@ -217,6 +217,12 @@ export const TABLE: Readonly<Record<string, readonly Row[]>> = {
       line: '--token $TOKEN tokens create --upload --max-bytes 1MB --label form',
       effect: { line: 'tokens ls $NAME', prints: 'form' },
     },
+    {
+      given: [ACCOUNT],
+      line: 'tokens create $NAME --s3',
+      prints: 'AWS_SECRET_ACCESS_KEY=',
+      effect: { line: 'tokens ls $NAME', prints: 'ACTIVE * S3 key' },
+    },
   ],
   'tokens:ls': [{ given: [ACCOUNT, TOKEN], line: 'tokens ls $NAME', prints: 'laptop * ACTIVE' }],
   'tokens:revoke': [

@@ -6,6 +6,7 @@ import {
   type Account,
   NAME_MATCHES,
   type NewAccessToken,
+  type NewS3Key,
   type PinRequest,
   type Quota,
   REQUEST_STATUSES,
@@ -94,12 +95,21 @@ const tokenFields: s.Fields<AccessToken> = {
   revokedAt: s.nullable(time),
   parent: s.nullable(s.nonEmpty(string), "the ID of the account's token that created this one"),
   maxBytes: s.nullable(s.int64, 'for an upload token, the total size of the files that it may upload'),
+  accessKeyId: s.nullable(s.nonEmpty(string), 'set for an S3 key'),
   lastUsedAt: s.nullable(time, 'set in lists; a use through another peer can take about a minute to appear'),
 }
 const accessToken = s.named('AccessToken', () => s.object<AccessToken>(tokenFields))
 const accessTokenList = s.named('AccessTokenList', () => s.list(accessToken))
 const newAccessToken = s.named('NewAccessToken', () =>
   s.object<NewAccessToken>({ ...tokenFields, token: s.doc(string, 'the bearer token; it cannot be shown again') }),
+)
+
+const newS3Key = s.named('NewS3Key', () =>
+  s.object<NewS3Key>({
+    ...tokenFields,
+    accessKeyId: string,
+    secretAccessKey: s.doc(string, 'only this response shows it'),
+  }),
 )
 
 /** A JSON Web Token that replaces the username and password. */
@@ -339,6 +349,13 @@ export const ACCOUNT_OPERATIONS = {
     'Create a token that allows one `POST /upload` of a limited size, and nothing else.',
     one(newAccessToken),
     { bodySchema: uploadTokenOptions, ...MANAGEMENT },
+  ),
+  createS3Key: route(
+    'POST /tokens/s3',
+    'any',
+    'Create a key for the S3 API, under the rules for access tokens. Only this response shows its secret.',
+    one(newS3Key),
+    { body: 'TokenOptions', bodySchema: tokenOptions, ...MANAGEMENT },
   ),
   revokeToken: route(
     'DELETE /tokens/:id',
