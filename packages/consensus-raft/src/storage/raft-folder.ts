@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { unlink } from 'node:fs/promises'
+import { chmod, stat, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { ClusterError, errorText, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { isMissing, makeFolder, readJson, syncPath, writeDurably } from '@cluster/runtime/files'
@@ -137,9 +137,13 @@ export class RaftFolder {
     this.#swap = new FolderSwap(path, 'raft')
   }
 
-  /** Throws DISK_FAILED. */
+  /** The log has the secrets of S3 keys, so an existing directory is closed to other users too. Throws DISK_FAILED. */
   async create(): Promise<void> {
-    await this.#onDisk(this.path, () => makeFolder(this.path))
+    await this.#onDisk(this.path, async () => {
+      await makeFolder(this.path)
+      const { mode, uid } = await stat(this.path)
+      if ((mode & 0o077) !== 0 && uid === process.geteuid?.()) await chmod(this.path, mode & 0o7700)
+    })
   }
 
   /**

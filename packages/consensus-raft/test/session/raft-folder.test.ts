@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isClusterError } from '@cluster/interface'
@@ -20,6 +20,13 @@ const fill = async (mark: string): Promise<void> => {
   await writeFile(join(folder.path, 'mark'), mark)
 }
 const markOf = (name: string): Promise<string> => readFile(join(base, name, 'mark'), 'utf8')
+
+test('an existing raft directory, such as a mount point, is closed to other users', async () => {
+  await mkdir(folder.path)
+  await chmod(folder.path, 0o755)
+  await folder.create()
+  expect((await stat(folder.path)).mode & 0o777).toBe(0o700)
+})
 
 describe('replacing the raft directory', () => {
   test('renames it and never deletes it, even without a snapshot', async () => {
