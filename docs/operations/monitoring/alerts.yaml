@@ -285,7 +285,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.job }}: The cluster has backups, but refuses `save`, since an IPFS node serves strangers or is unknown."
+          summary: "{{ $labels.job }}: The cluster has backups or buckets, but refuses to add to them, since an IPFS node serves strangers or is unknown."
           description: "Run `ipfs-cluster-ctl save`, whose error names the peers and the fix. See docs/operations/security.md#who-can-read-your-content."
           runbook_url: docs/operations/runbook.md#clustersavesrefused
       - alert: ClusterSaveOverdue

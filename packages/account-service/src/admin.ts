@@ -6,7 +6,7 @@ import {
   queryRequests,
   type StoredAccount,
   scanAccounts,
-  scanRequests,
+  scanRequestsAndEntries,
   subjectOfKey,
 } from '@cluster/accounts'
 import {
@@ -38,7 +38,7 @@ import { authenticate, authenticateKey, Tokens } from './tokens.ts'
 import type { AccountsUpgrade } from './upgrade.ts'
 
 export function accountOf({ store }: AccountDeps, { name, createdAt, quota, suspendedAt }: StoredAccount): Account {
-  const { latest, history, credit, ...usage } = store.tables.usage(name)
+  const { latest, history, credit, entries, ...usage } = store.tables.usage(name)
   return { name, createdAt, quota, usage, ...(suspendedAt !== undefined && { suspendedAt }) }
 }
 
@@ -178,7 +178,7 @@ export class Accounts implements AccountsApi {
       to,
     )
     let requests = 0
-    for await (const chunk of scanRequests(store.rows, name, to)) {
+    for await (const chunk of scanRequestsAndEntries(store.rows, name, to)) {
       await store.commitAll(
         chunk.map(({ id }): Command => ({ type: 'remove', account: name, id, operation })),
         to,

@@ -3,14 +3,19 @@
 import {
   type Command,
   differingOptions,
+  ENTRY_SCHEME,
+  hasContent,
   ifUnchanged,
+  isCurrent,
   isListed,
+  occupantOf,
   type RequestRecord,
+  scanEntries,
   scanHistory,
   scanRequests,
   targetOf,
 } from '@cluster/accounts'
-import { type AbortOptions, ClusterError, PinType } from '@cluster/interface'
+import { type AbortOptions, badRequest, ClusterError, type PinSelection, PinType } from '@cluster/interface'
 import {
   type Claim,
   changedOptions,
@@ -46,18 +51,22 @@ export function requestStore(requests: AccountRequests, { isAdmin = false } = {}
       const stored =
         store.tables.request(record.account, record.id) ??
         (options?.followsRename ? renamedTo(store.tables, record) : undefined)
-      return stored !== undefined && isListed(stored) ? claimOf(stored) : undefined
+      return stored !== undefined && isCurrent(stored) ? claimOf(stored) : undefined
     },
     // The oldest comes first, so that both names stand for the newest version if a rename stops between two versions.
-    async *list(_, options) {
+    async *list(selection, options) {
       for await (const chunk of scanRequests(store.rows, account, options))
         yield chunk.flatMap((each) =>
           each.state === undefined ? claimOf(each, { order: ageKey(each, 'oldest') }) : [],
         )
+      for await (const chunk of asksForObjects(selection) ? scanEntries(store.rows, account, options) : [])
+        yield chunk.flatMap((each) => (each.entry.kind === 'object' && isCurrent(each) ? claimOf(each) : []))
     },
     history: (operation, options) => formerRequests(deps, isAdmin ? undefined : account, operation, options),
     checked(edited, stored) {
       const { request } = asRequest(stored)
+      if (request.entry !== undefined && changedOptions(stored, edited).some((key) => key !== 'replication'))
+        throw badRequest('only the replication of an object can be edited: change anything else with an S3 client')
       const pin = checkedPin(deps, account, edited)
       const id = request.keep !== undefined && pin.name !== stored.name ? versionId(account, pin) : request.id
       // The log stores milliseconds.
@@ -79,6 +88,9 @@ export function requestStore(requests: AccountRequests, { isAdmin = false } = {}
     },
   }
 }
+
+const asksForObjects = ({ names = [], filter }: PinSelection): boolean =>
+  [...names, filter?.search].some((text) => text?.startsWith(ENTRY_SCHEME))
 
 function asRequest(claim: Claim): RequestClaim {
   if (isRequestClaim(claim)) return claim
@@ -104,7 +116,9 @@ async function* formerRequests(
       if (former.request === undefined) return []
       const { request, allocations, generation } = former
       if (account !== undefined && store.isOther(owner, generation)) return []
-      return claimOf(request, { allocations, generation, order: orderOf(request) })
+      // Undoing an edit of an object must not take its key from a later one.
+      const displaces = former.change === 'unpin'
+      return claimOf(request, { allocations, generation, order: orderOf(request), displaces })
     })
     if (claims.length > 0) yield claims
   }
@@ -114,7 +128,7 @@ async function restore(deps: AccountDeps, step: Step, options: StepOptions & { i
   const { tables } = deps.store
   const { operation, report } = options
   const former = asRequest(step.pin)
-  const { account, id, isWrapped, failure, generation } = former.request
+  const { account, id, isWrapped, failure, generation, entry, displaces } = former.request
   const request = recordOfClaim(former)
   deps.store.writableLog()
   if (deps.store.isOther(account, generation))
@@ -122,16 +136,26 @@ async function restore(deps: AccountDeps, step: Step, options: StepOptions & { i
   const isStored = tables.request(account, id) !== undefined
   if (step.ifMissing && isStored) return void report({ change: 'keep' })
   if (failure !== undefined) return { commands: [{ type: 'failed', request, error: failure }] }
+  if (!displaces && (occupantOf(tables, request)?.createdAt ?? -1) >= request.createdAt)
+    return void report({ change: 'keep', what: 'the key has a newer object' })
   const renamed = await renamedVersion(deps, request, options)
   if (step.ifMissing && renamed !== undefined) return void report({ change: 'keep' })
   const pin = pinOfRequest(request)
   // The former peers may still have the content.
   const placing = { ...options, restoredTo: former.allocations, isWrapped }
   const { allocations, isUnderReplicated } = await orWithOneReplica(pin.replicationFactorMin, async (min) => ({
-    allocations: await place(deps, account, { ...pin, replicationFactorMin: min }, placing),
+    allocations: hasContent(request) ? await place(deps, account, { ...pin, replicationFactorMin: min }, placing) : [],
     isUnderReplicated: min < pin.replicationFactorMin,
   }))
-  const put: Put = { type: 'put', how: 'restore', request, allocations, ignoresQuota: options.isAdmin, operation }
+  const put: Put = {
+    type: 'put',
+    how: 'restore',
+    request,
+    allocations,
+    ignoresQuota: options.isAdmin,
+    operation,
+    ...(entry && { displaces }),
+  }
   report({ ...(isUnderReplicated && { isUnderReplicated }), ...(await keepOffSites(deps, request, options)) })
   if (!isStored) report({ change: renamed === undefined ? 'add' : 'change' })
   if (renamed === undefined) return { commands: [put] }

@@ -3,11 +3,12 @@
 import {
   type BackupLine,
   isUnreleased,
+  isWorthKeeping,
   ownerNames,
   type RequestRecord,
   restoreCommandOf,
   scanHistory,
-  scanRequests,
+  scanRequestsAndEntries,
   type Tables,
 } from '@cluster/accounts'
 import { type AbortOptions, ClusterError, pinOf, QUOTA_NAMES, type RestoreOptions } from '@cluster/interface'
@@ -74,11 +75,13 @@ async function beginRestore(deps: AccountDeps, options: RestoreOptions & AbortOp
         const found = stepsOfLine(deps, line, generation)
         steps.push(...(merger ? await merger.ofRecord(line, generation, found[0]) : found))
       }
+      // A newer object is about to be removed then, which would leave its key without any.
+      const displaces = options.removesOthers && !options.merges
       const formers = requests.flatMap(({ request, allocations, error: failure }) =>
         // A failure in the backup must not release what has been requested again since.
         failure !== undefined && (tables.request(request.account, request.id) ?? renamed(request))
           ? []
-          : claimOf(request, { allocations, failure, generation: generations.get(request.account) }),
+          : claimOf(request, { allocations, failure, generation: generations.get(request.account), displaces }),
       )
       for (const step of await ofClaims(formers)) steps.push(merger ? await merger.ofRequest(step) : step)
       return steps
@@ -86,10 +89,10 @@ async function beginRestore(deps: AccountDeps, options: RestoreOptions & AbortOp
     async *others(rows) {
       const reads = options.signal ? { signal: options.signal } : {}
       for (const name of await ownerNames(rows, reads))
-        for await (const requests of scanRequests(rows, name, reads)) {
+        for await (const requests of scanRequestsAndEntries(rows, name, reads)) {
           const found = await seen.level.getMany(requests.map(keyOf))
           yield requests
-            .filter((request, i) => found[i] === undefined && isUnreleased(request))
+            .filter((request, i) => found[i] === undefined && isUnreleased(request) && isWorthKeeping(request))
             .map((each) => claimOf(each))
         }
     },

@@ -1,6 +1,8 @@
 import {
   ACCOUNT_NAME,
   type Command,
+  hasContent,
+  isPrivate,
   type Outcome,
   type RequestRecord,
   type StoredAccount,
@@ -13,7 +15,6 @@ import {
   ClusterError,
   type ConsensusSession,
   type PeerSet,
-  pinMarks,
   type Rows,
 } from '@cluster/interface'
 import { accountRows, assertWritable, type WritableDeps } from '@cluster/peer-kit'
@@ -28,7 +29,10 @@ export interface AccountStoreDeps extends WritableDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly capacity: Pick<Capacity, 'assertStateRoom'>
   /** Absent in the parts that write no requests. */
-  readonly backupGuard?: { assertMaySave(options: { readonly namesPeers: boolean } & AbortOptions): Promise<void> }
+  readonly backupGuard?: {
+    assertMaySave(options: { readonly namesPeers: boolean } & AbortOptions): Promise<void>
+    assertMayStoreObjects(options: { readonly isFirst: boolean } & AbortOptions): Promise<void>
+  }
 }
 
 type BeforeCommit = (commands: readonly Command[], options: AbortOptions) => Promise<void>
@@ -87,6 +91,12 @@ export class AccountStore {
     await this.#deps.backupGuard?.assertMaySave({ ...options, namesPeers: account === ADMIN_ACCOUNT })
   }
 
+  /** Cheap once the account has a bucket. Throws BACKUPS_EXPOSED. */
+  async assertMayStoreEntries(account: string, { signal }: AbortOptions): Promise<void> {
+    const isFirst = this.tables.usage(account).entries === undefined
+    await this.#deps.backupGuard?.assertMayStoreObjects({ isFirst, ...(signal && { signal }) })
+  }
+
   /** Commits one command, and throws its refusal. `followUp` is proposed together with it. */
   async commit(command: Command, options: AbortOptions, followUp: readonly Command[] = []): Promise<Outcome> {
     const [outcome = {}] = await this.commitAll([command, ...followUp], options)
@@ -97,10 +107,12 @@ export class AccountStore {
   async commitAll(commands: readonly Command[], { signal }: AbortOptions): Promise<readonly Outcome[]> {
     if (commands.length === 0) return []
     const log = this.writableLog()
-    const backup = commands
-      .filter((command) => command.type === 'put')
-      .find(({ request }) => this.#isNewBackup(request))
-    if (backup !== undefined) await this.assertMaySave(backup.request.account, { ...(signal && { signal }) })
+    const added = commands.flatMap((command) =>
+      command.type === 'put' && this.#addsPrivate(command.request) ? command.request : [],
+    )
+    const [backup, entry] = [added.find((each) => !each.entry), added.find((each) => each.entry)]
+    if (backup !== undefined) await this.assertMaySave(backup.account, { ...(signal && { signal }) })
+    if (entry !== undefined) await this.assertMayStoreEntries(entry.account, { ...(signal && { signal }) })
     await this.#beforeCommit?.(commands, signal ? { signal } : {})
     if (commands.some(({ type }) => type === 'put')) this.#deps.capacity.assertStateRoom()
     const checked = await withoutStaleCredit(this.rows, commands, signal ? { signal } : {})
@@ -126,8 +138,8 @@ export class AccountStore {
   }
 
   /** An edit or a rollback makes no node fetch anything new, but an undo or a restore may. */
-  #isNewBackup(request: RequestRecord): boolean {
-    return pinMarks(request).savedFrom !== undefined && this.tables.needs(request.cid).length === 0
+  #addsPrivate(request: RequestRecord): boolean {
+    return isPrivate(request) && (!hasContent(request) || this.tables.needs(request.cid).length === 0)
   }
 
   #membersUpdate(): readonly Command[] {

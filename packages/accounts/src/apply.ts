@@ -1,5 +1,6 @@
 import { ADMIN_ACCOUNT, QUOTA_NAMES } from '@cluster/interface'
 import type { Command, CommandOf, Outcome } from './commands.ts'
+import { eraseEntry, putEntry } from './entry-commands.ts'
 import { KEYS } from './keys.ts'
 import type { Former, StoredAccount } from './records.ts'
 import {
@@ -39,7 +40,9 @@ export function applyCommand(tx: Transaction, index: number, command: Command): 
       tx.set(KEYS.members, command.members)
       return {}
     case 'put':
-      return putRequest(tx, command)
+      return command.request.entry ? putEntry(tx, command, command.request.entry) : putRequest(tx, command)
+    case 'erase':
+      return eraseEntry(tx, command)
     case 'remove':
       return removeRequest(tx, command)
     case 'report':

@@ -7,13 +7,14 @@ import { KEYS, subjectOfKey } from './keys.ts'
 import {
   accountRecord,
   isUnreleased,
+  isWorthKeeping,
   recordOf,
   requestRecord,
   type StoredRequest,
   type TokenRecord,
   tokenRecord,
 } from './records.ts'
-import { ownerNames, scanAccounts, scanRequests, scanTemporaryTokens, scanTokens } from './scans.ts'
+import { ownerNames, scanAccounts, scanRequestsAndEntries, scanTemporaryTokens, scanTokens } from './scans.ts'
 import { Tables } from './tables.ts'
 import { targetOf } from './target.ts'
 import type { Transaction } from './transaction.ts'
@@ -35,15 +36,19 @@ const kindOf = (line: object): keyof typeof LINES =>
 
 /**
  * Version 1 would drop the fields that it does not know, and so resume an account, or pin what has failed. So a line
- * with such fields is nested, as in `{"account":{"v2":LINE}}`, which version 1 rejects.
+ * with such fields is nested under its version, as in `{"account":{"v2":LINE}}`, which all earlier versions reject.
  */
-const nested = (line: BackupLine) => (versionOf(restoreCommandOf(line)) > 1 ? { [kindOf(line)]: { v2: line } } : line)
+function nested(line: BackupLine): object {
+  const version = versionOf(restoreCommandOf(line))
+  return version > 1 ? { [kindOf(line)]: { [`v${version}`]: line } } : line
+}
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null
 
 function unnested(value: unknown): unknown {
   const inner: unknown = isObject(value) ? Object.values(value)[0] : undefined
-  return isObject(inner) && 'v2' in inner ? inner.v2 : value
+  if (!isObject(inner)) return value
+  return 'v2' in inner ? inner.v2 : 'v3' in inner ? inner.v3 : value
 }
 
 const textOf = (lines: readonly BackupLine[]): string =>
@@ -51,7 +56,7 @@ const textOf = (lines: readonly BackupLine[]): string =>
 
 /**
  * A replaced request is saved as an ordinary one. Statuses are left out, since they describe this cluster's IPFS nodes,
- * but final failures are kept.
+ * but final failures are kept. Of the entries, only buckets and their current objects are saved.
  */
 export async function* accountLines(
   { rows, pin }: NonNullable<PinsetView['accounts']>,
@@ -63,7 +68,7 @@ export async function* accountLines(
   for (const scan of [scanTokens(rows, options), scanTemporaryTokens(rows, undefined, options)])
     for await (const tokens of scan) yield textOf(tokens.flatMap((token) => linesOfToken(tables, token)))
   for (const name of await ownerNames(rows, options))
-    for await (const requests of scanRequests(rows, name, options))
+    for await (const requests of scanRequestsAndEntries(rows, name, options))
       yield textOf(requests.flatMap((request) => linesOfRequest(tables, request, pin)))
 }
 
@@ -80,7 +85,7 @@ function linesOfRequest(
   request: StoredRequest,
   pin: (cid: string) => Pin | undefined,
 ): readonly BackupLine[] {
-  if (request.state === 'retired') return []
+  if (request.state === 'retired' || !isWorthKeeping(request)) return []
   if (isUnreleased(request))
     return [{ request: recordOf(request), allocations: pin(targetOf(request).cid)?.allocations ?? [] }]
   // While the cluster has version 1, each of its members must be able to read its backups.
@@ -89,13 +94,20 @@ function linesOfRequest(
 
 /** The lines for what a transaction has added or changed. They supersede earlier lines for the same records. */
 export function linesOfWrites(tx: Transaction): string {
-  const latest = new Map(tx.rowWrites.map(({ key, value }) => [key, value]))
+  const latest = new Map<string, string | undefined>()
+  for (const { key, value } of tx.rowWrites) {
+    // The write that has removed or replaced an object may not be committed.
+    const hasLeftSlot = subjectOfKey(key) === 'entry' && (value === undefined || !isWorthKeeping(JSON.parse(value)))
+    if (!hasLeftSlot) latest.set(key, value)
+  }
   const lines = [...latest].flatMap(([key, value]): readonly BackupLine[] => {
     if (value === undefined) return []
     if (key.startsWith(KEYS.account())) return [{ account: accountRecord.parse(JSON.parse(value)) }]
     if (key.startsWith(KEYS.token()) || key.startsWith(KEYS.temporaryToken()))
       return linesOfToken(tx.tables, JSON.parse(value))
-    return subjectOfKey(key) === 'request' ? linesOfRequest(tx.tables, JSON.parse(value), (cid) => tx.pin(cid)) : []
+    const subject = subjectOfKey(key)
+    if (subject !== 'request' && subject !== 'entry') return []
+    return linesOfRequest(tx.tables, JSON.parse(value), (cid) => tx.pin(cid))
   })
   return textOf(lines)
 }
@@ -108,6 +120,12 @@ export function parseBackupLine(value: unknown): BackupLine {
     throw new TypeError(parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '))
   parseCommand(restoreCommandOf(parsed.data))
   return parsed.data
+}
+
+/** Whether the text of a line is an S3 key. Unlike a token, it is stored with all that is needed to use it. */
+export function hasSecret(text: string): boolean {
+  const line = text.startsWith('{"token":') ? parseBackupLine(JSON.parse(text)) : undefined
+  return line !== undefined && 'token' in line && line.token.secret !== undefined
 }
 
 /** The command that restores a line regardless of quotas. */

@@ -98,8 +98,12 @@ function counted(needs: readonly Need[], request: StoredRequest | undefined, cha
   if (request === undefined) return needs
   const key = [request.account, request.replicationFactorMin, request.replicationFactorMax] as const
   const depth = depthOfMode(targetOf(request).mode)
-  const found = needs.find((need) => need[3] === depth && key.every((part, i) => need[i] === part))
-  const need: Need = [...key, depth, (found?.[4] ?? 0) + change]
+  const isEntry = request.entry && true
+  const found = needs.find(
+    (need) => need[3] === depth && need[5] === isEntry && key.every((part, i) => need[i] === part),
+  )
+  const requests = (found?.[4] ?? 0) + change
+  const need: Need = isEntry ? [...key, depth, requests, isEntry] : [...key, depth, requests]
   const others = needs.filter((other) => other !== found)
   return need[4] > 0 ? [need, ...others] : others
 }
@@ -132,5 +136,5 @@ function combined(tx: Transaction, cid: CidText, { own, needs, allocations, orig
   const requested = [...new Set(origins)].filter((origin) => !base.origins.includes(origin)).slice(0, ORIGINS_MAX)
   const options = { replicationFactorMin, replicationFactorMax, maxDepth, mode: modeOfDepth(maxDepth) }
   const pin = placed({ ...base, ...options, expireAt: undefined, origins: [...base.origins, ...requested] })
-  return withRequesters(pin, requesters, own)
+  return withRequesters(pin, requesters, own, { areObjects: needs.every((need) => need[5]) })
 }

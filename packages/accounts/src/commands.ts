@@ -4,7 +4,9 @@ import * as z from 'zod'
 import {
   accountName,
   accountRecord,
+  bucketName,
   isTemporary,
+  objectKey,
   quota,
   recordId,
   requestRecord,
@@ -13,9 +15,11 @@ import {
   time,
   tokenRecord,
 } from './records.ts'
+import { bucketId } from './slots.ts'
 
 const operation = z.string().regex(/^[0-9a-f]{12} [ -~]*$/)
 const peers = z.array(z.string()).readonly()
+const etags = z.array(z.string()).readonly()
 const limits = quota.shape
 const target = { account: accountName, id: recordId }
 
@@ -105,6 +109,17 @@ const command = z.discriminatedUnion('type', [
     /** The temporary upload that this version of a named pin takes over from. Version 1 ignores it. */
     upload: recordId.optional(),
     ignoresQuota: z.boolean().optional(),
+    /** For a new object. `source` is the object that it copies. */
+    condition: z
+      .object({
+        ifMatch: etags.optional(),
+        ifNoneMatch: etags.optional(),
+        mayOverwrite: z.boolean().optional(),
+        source: z.object({ bucket: bucketName, key: objectKey }).optional(),
+      })
+      .optional(),
+    /** A restored object takes its key even from a newer one. */
+    displaces: z.boolean().optional(),
     /** Peers to allocate, in addition to those of an existing pin. */
     allocations: peers,
     operation: operation.optional(),
@@ -132,6 +147,15 @@ const command = z.discriminatedUnion('type', [
   /** Switches to the rules of a later version. Only a leader that has checked all members may propose it. */
   z.object({ type: z.literal('version'), version: z.int().min(2).max(ACCOUNTS_VERSION) }),
   ...SINCE_VERSION_2,
+  /** Removes the object of a key or, without `key`, an empty bucket. What does not exist is no failure. */
+  z.object({
+    type: z.literal('erase'),
+    account: accountName,
+    bucket: bucketName,
+    key: objectKey.optional(),
+    ifMatch: etags.optional(),
+    operation,
+  }),
   /** The leader has had two versions compared. */
   z.object({ type: z.literal('compared'), ...target, difference }),
 ])
@@ -141,7 +165,8 @@ export type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>
 
 /** The first version that understands all of a command. It must not be proposed before the cluster has that version. */
 export function versionOf(command: Command): number {
-  if (command.type === 'compared') return 3
+  if (command.type === 'compared' || command.type === 'erase') return 3
+  if (command.type === 'put' && command.request.entry !== undefined) return 3
   if (command.type === 'account') return command.account.suspendedAt === undefined ? 1 : 2
   if (command.type === 'token') return command.token.secret !== undefined ? 3 : isTemporary(command.token) ? 2 : 1
   return TYPES_SINCE_VERSION_2.has(command.type) ? 2 : 1
@@ -152,6 +177,10 @@ export function parseCommand(value: unknown): Command {
   const parsed = command.parse(value)
   if (parsed.type === 'members') parsed.members.forEach(peerToBytes)
   if (parsed.type !== 'put' && parsed.type !== 'failed') return parsed
+  const { id, entry } = parsed.request
+  if (entry !== undefined && parsed.type === 'failed') throw new TypeError('a bucket or an object cannot have failed')
+  if (entry?.kind === 'bucket' && id !== bucketId(entry.bucket))
+    throw new TypeError(`the ID of the bucket ${entry.bucket} must be ${bucketId(entry.bucket)}`)
   cidToBytes(parsed.request.cid)
   parsed.request.origins.forEach(multiaddrToBytes)
   if (parsed.type === 'put') parsed.allocations.forEach(peerToBytes)

@@ -12,7 +12,7 @@
  */
 
 export { applyCommand } from './apply.ts'
-export { accountLines, type BackupLine, linesOfWrites, parseBackupLine, restoreCommandOf } from './backup.ts'
+export { accountLines, type BackupLine, hasSecret, linesOfWrites, parseBackupLine, restoreCommandOf } from './backup.ts'
 export { higher, writeOwnPin } from './combine.ts'
 export {
   ACCOUNTS_VERSION,
@@ -27,21 +27,31 @@ export {
   type SwitchRequest,
   versionOf,
 } from './commands.ts'
-export { outdatedByNext, outdatedByUpload, versionsOf } from './displaced.ts'
+export { outdatedByNext, outdatedByUpload, replacedBy, versionsOf } from './displaced.ts'
+export { entryOwners, writeRefusal } from './entry-commands.ts'
 export { subjectOfKey } from './keys.ts'
+export { listBuckets, listObjects, listParts, listUploads } from './listings.ts'
 export { ifSameVersions, ifUnchanged, preconditionOf } from './preconditions.ts'
+export { formerPrivateContent, type PrivateContent, privateContent } from './private-content.ts'
 export { queryRequests, type StoredPage } from './query.ts'
 export { bytesFreedBy } from './quota.ts'
 export {
   ACCOUNT_NAME,
   type AccountRecord,
+  type Entry,
+  type EntryOf,
   type Former,
+  hasContent,
+  isCurrent,
   isListed,
   isPending,
+  isPrivate,
   isReadable,
   isUnreleased,
+  isWorthKeeping,
   type RequestRecord,
   type StoredAccount,
+  type StoredEntry,
   type StoredRequest,
   TIME_MAX,
   TOKEN_DEPTH_MAX,
@@ -56,22 +66,19 @@ export {
   pendingRequests,
   requestsByCid,
   scanAccounts,
+  scanEntries,
   scanHistory,
   scanNamedPins,
   scanNames,
   scanRequests,
+  scanRequestsAndEntries,
   scanTemporaryTokens,
   scanTokens,
 } from './scans.ts'
 export { likelyBases, openComparisons, possibleBases } from './shares.ts'
+export { bucketId, contentlessRecord, ENTRY_SCHEME, nameOfEntry, occupantOf } from './slots.ts'
 export { withoutStaleCredit } from './stale-credit.ts'
 export { type Need, type StoredUsage, Tables } from './tables.ts'
 export { needsWrapper, targetOf } from './target.ts'
 export { type PinUpdate, type StateSource, Transaction } from './transaction.ts'
-export {
-  adminVersionCids,
-  hasBackupVersions,
-  hasFormerBackups,
-  mayBeAdminVersion,
-  versionNames,
-} from './versions.ts'
+export { adminVersionCids, mayBeAdminVersion, versionNames } from './versions.ts'

@@ -7,8 +7,13 @@ import { isListed, isPending, type StoredRequest, TIME_MAX } from './records.ts'
 const hex = (value: number): string => value.toString(16).padStart(12, '0')
 const digest = (text: string): string => hash('sha256', text.toWellFormed(), 'base64url').slice(0, 16)
 
+/** Rows are ASCII, and the keys of objects must sort by their UTF-8 bytes. */
+export const hexOfText = (text: string): string => Buffer.from(text).toString('hex')
+/** Follows an object's key. It sorts before all digits, so that a key comes before those that it is a prefix of. */
+export const KEY_END = '.'
+
 /** The end of a request's keys. It sorts the newest request first. */
-const positionOf = (createdAt: number): string => hex(TIME_MAX - createdAt)
+export const positionOf = (createdAt: number): string => hex(TIME_MAX - createdAt)
 export const createdAtOf = (key: string): number => TIME_MAX - Number.parseInt(key.slice(-12), 16)
 
 /** Each function returns a key or, if that ends with a space, the prefix of several. */
@@ -27,6 +32,14 @@ export const KEYS = {
   sizes: (account: string, cid: CidText): string => `b ${account} ${cid}`,
   usage: (account: string): string => `u ${account}`,
   requests: (account: string): string => `r ${account} `,
+  entries: (account?: string): string => (account === undefined ? 'q ' : `q ${account} `),
+  bucket: (account: string, bucket = ''): string => `k ${account} ${bucket}`,
+  object: (account: string, bucket: string, key?: string): string =>
+    `g ${account} ${bucket} ${key === undefined ? '' : hexOfText(key) + KEY_END}`,
+  upload: (account: string, bucket: string, key?: string, id = ''): string =>
+    `j ${account} ${bucket} ${key === undefined ? '' : hexOfText(key) + KEY_END + id}`,
+  part: (account: string, upload: string, number?: number): string =>
+    `y ${account} ${upload} ${number === undefined ? '' : hex(number)}`,
   id: (account: string, id: string): string => `i ${account} ${id}`,
   status: (account: string, status: RequestStatus): string => `s ${account} ${status} `,
   name: (account: string, name: string): string => `n ${account} ${digest(name.toLowerCase())} `,
@@ -52,8 +65,9 @@ export function entryOfKey(key: string): { readonly account: string; readonly in
 
 export const rangeOf = (prefix: string): RowRange => ({ gt: prefix, lt: `${prefix}\x7f` })
 
-export const requestKey = ({ account, createdAt }: Pick<StoredRequest, 'account' | 'createdAt'>): string =>
-  KEYS.requests(account) + positionOf(createdAt)
+/** Entries have a prefix of their own, so that a scan of an account's other requests does not read them. */
+export const requestKey = ({ account, createdAt, entry }: StoredRequest): string =>
+  (entry === undefined ? KEYS.requests : KEYS.entries)(account) + positionOf(createdAt)
 
 /** The keys under which a request is indexed. Their values are empty. */
 export function indexKeysOf(request: StoredRequest): readonly string[] {
@@ -88,7 +102,8 @@ export function timeRange(
 const ACCESS_PREFIXES = [KEYS.enabled, KEYS.version, KEYS.account(), KEYS.token(), KEYS.temporaryToken()]
 
 /** Classifies a written row for listeners. `access` is anything that decides whether a client is let in. */
-export function subjectOfKey(key: string): 'request' | 'access' | undefined {
+export function subjectOfKey(key: string): 'request' | 'entry' | 'access' | undefined {
+  if (key.startsWith(KEYS.entries())) return 'entry'
   if (key.startsWith('r ')) return 'request'
   return ACCESS_PREFIXES.some((prefix) => key.startsWith(prefix)) ? 'access' : undefined
 }

@@ -123,7 +123,8 @@ class Search {
     const account = this.#account
     const { cids = [], name, match = 'exact', statuses, metadata = {} } = this.#query
     const usage = this.#tables.usage(account)
-    if (usage.pins === 0) return { prefixes: [] }
+    const stored = usage.pins - (usage.entries ?? 0)
+    if (stored === 0) return { prefixes: [] }
     if (cids.length > 0) return { prefixes: [...new Set(cids)].map((cid) => KEYS.cid(account, cid)) }
     if (name && (match === 'exact' || match === 'iexact')) return { prefixes: [KEYS.name(account, name)] }
     const [entry] = Object.entries(metadata)
@@ -134,7 +135,7 @@ class Search {
     const total = name ? undefined : count
     // Reading one status after the other would miss a request that moves to a status that has been read.
     if (selected.length === REQUEST_STATUSES.length)
-      return { prefixes: [KEYS.requests(account)], total, isCovered: total === usage.pins }
+      return { prefixes: [KEYS.requests(account)], total, isCovered: total === stored }
     return { prefixes: selected.map((status) => KEYS.status(account, status)), total, isCovered: !name }
   }
 

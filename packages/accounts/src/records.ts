@@ -1,4 +1,13 @@
-import { PIN_MODES, REQUEST_STATUSES, SCOPES } from '@cluster/interface'
+import {
+  CHECKSUM_ALGORITHMS,
+  isBucketName,
+  KEY_BYTES_MAX,
+  PARTS_MAX,
+  PIN_MODES,
+  pinMarks,
+  REQUEST_STATUSES,
+  SCOPES,
+} from '@cluster/interface'
 import * as z from 'zod'
 
 /** Names appear in keys, URLs and metric labels. E-mail addresses are valid. */
@@ -54,20 +63,68 @@ export type TokenRecord = z.infer<typeof tokenRecord>
 /** Upload tokens and the tokens that accounts create always expire, and are deleted afterwards. */
 export const isTemporary = ({ ancestors, maxBytes }: TokenRecord): boolean => (ancestors ?? maxBytes) !== undefined
 
+/** `z.record` would drop the key `__proto__`. */
+const texts = z.custom<Readonly<Record<string, string>>>(
+  (value) =>
+    typeof value === 'object' &&
+    value !== null &&
+    !Array.isArray(value) &&
+    Object.values(value).every((text) => typeof text === 'string'),
+)
+
+export const bucketName = z.string().refine(isBucketName)
+/** A lone surrogate has no UTF-8 form, so two keys would share one slot. */
+export const objectKey = z
+  .string()
+  .min(1)
+  .refine((key) => key.isWellFormed() && Buffer.byteLength(key) <= KEY_BYTES_MAX)
+const checksumKind = z.object({ algorithm: z.enum(CHECKSUM_ALGORITHMS), type: z.enum(['FULL_OBJECT', 'COMPOSITE']) })
+/** `modifiedAt` is what clients see. The request's `createdAt` only orders it, and a restore may change that. */
+const ofKey = { bucket: bucketName, key: objectKey, modifiedAt: time }
+/** `size` is that of the file. The request's `size` is that of its blocks. */
+const ofContent = { size: count, etag: z.string(), checksum: checksumKind.extend({ value: z.string() }).optional() }
+
+/** Makes a request a bucket, an object, a multipart upload or one of its parts (README.md#entries). */
+const entry = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('bucket'), bucket: bucketName, modifiedAt: time }),
+  z.object({
+    kind: z.literal('object'),
+    ...ofKey,
+    ...ofContent,
+    headers: texts,
+    /** The multipart upload that this object completes, and the size and checksum of each of its parts. */
+    uploadId: recordId.optional(),
+    parts: z
+      .array(z.tuple([count, z.string().optional()]).readonly())
+      .readonly()
+      .optional(),
+  }),
+  /** The ID of the upload is that of its request. `peers` are to get its parts. */
+  z.object({
+    kind: z.literal('upload'),
+    ...ofKey,
+    headers: texts,
+    checksum: checksumKind.optional(),
+    peers: z.array(z.string()).readonly(),
+  }),
+  z.object({
+    kind: z.literal('part'),
+    ...ofKey,
+    ...ofContent,
+    uploadId: recordId,
+    number: z.int().min(1).max(PARTS_MAX),
+  }),
+])
+export type Entry = z.infer<typeof entry>
+export type EntryOf<Kind extends Entry['kind']> = Extract<Entry, { kind: Kind }>
+
 /** What an account has asked for. */
 export const requestRecord = z.object({
   id: recordId,
   account: accountName,
   cid: z.string(),
   name: z.string(),
-  // `z.record` would drop the key `__proto__`.
-  metadata: z.custom<Readonly<Record<string, string>>>(
-    (value) =>
-      typeof value === 'object' &&
-      value !== null &&
-      !Array.isArray(value) &&
-      Object.values(value).every((text) => typeof text === 'string'),
-  ),
+  metadata: texts,
   origins: z.array(z.string()).readonly(),
   mode: z.enum(PIN_MODES),
   replicationFactorMin: factor,
@@ -80,6 +137,7 @@ export const requestRecord = z.object({
   isSizeFinal: z.literal(true).optional(),
   /** The content is held through a wrapper; see `targetOf`. */
   isWrapped: z.literal(true).optional(),
+  entry: entry.optional(),
 })
 export type RequestRecord = z.infer<typeof requestRecord>
 
@@ -116,7 +174,20 @@ export interface StoredRequest extends RequestRecord {
   readonly share?: Share | undefined
 }
 
-export const isListed = ({ state }: StoredRequest): boolean => state === undefined || state === 'released'
+export type StoredEntry<Kind extends Entry['kind'] = Entry['kind']> = StoredRequest & { readonly entry: EntryOf<Kind> }
+
+/** Whether a request is neither replaced nor retired. */
+export const isCurrent = ({ state }: StoredRequest): boolean => state === undefined || state === 'released'
+/** Whether the APIs for pins and requests show it. */
+export const isListed = (request: StoredRequest): boolean => isCurrent(request) && request.entry === undefined
+/** Whether it belongs into backups and, once it is removed or overwritten, into the history. */
+export const isWorthKeeping = ({ entry, state }: StoredRequest): boolean =>
+  entry === undefined || (state === undefined && (entry.kind === 'bucket' || entry.kind === 'object'))
+/** Buckets and multipart uploads have none, and so need no pin. */
+export const hasContent = ({ entry }: Pick<RequestRecord, 'entry'>): boolean => entry === undefined || 'etag' in entry
+/** Whether the rule for backups applies, which keeps content from strangers and from other accounts. */
+export const isPrivate = (request: Pick<RequestRecord, 'entry' | 'metadata'>): boolean =>
+  request.entry !== undefined || pinMarks(request).savedFrom !== undefined
 export const isUnreleased = ({ state }: StoredRequest): boolean => state !== 'released'
 /** Whether the account may read the content. IPFS stores what it fetches, so the quota must have admitted it. */
 export const isReadable = ({ mode, status, isSizeFinal }: StoredRequest): boolean =>

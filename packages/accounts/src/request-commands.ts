@@ -14,10 +14,14 @@ import type { Transaction } from './transaction.ts'
 
 const RELISTED = { state: undefined }
 
-function isOpen(tables: Tables, name: string): boolean {
+export function isOpen(tables: Tables, name: string): boolean {
   const account = tables.account(name)
   return name === ADMIN_ACCOUNT || (account !== undefined && !account.isClosed)
 }
+
+export const forOtherContent = ({ id }: RequestRecord): Outcome => ({
+  refusal: { code: 'BAD_REQUEST', data: { why: `request ${id} is for other content` } },
+})
 
 export function putRequest(tx: Transaction, command: CommandOf<'put'>): Outcome {
   const { tables } = tx
@@ -31,9 +35,10 @@ export function putRequest(tx: Transaction, command: CommandOf<'put'>): Outcome 
     before !== undefined &&
     (before.cid !== wanted.cid ||
       before.mode !== wanted.mode ||
+      before.entry !== undefined ||
       (wanted.keep !== undefined && before.name !== wanted.name))
   )
-    return { refusal: { code: 'BAD_REQUEST', data: { why: `request ${wanted.id} is for other content` } } }
+    return forOtherContent(wanted)
   const replaced = replaces === undefined ? undefined : tables.request(name, replaces)
   if (replaces !== undefined && (replaced === undefined || !isListed(replaced)))
     return { refusal: { code: 'REQUEST_NOT_FOUND', data: { id: replaces } } }
@@ -71,8 +76,9 @@ export function removeRequest(tx: Transaction, command: CommandOf<'remove'>): Ou
   tx.operation = request.retiredIn ?? tx.operation
   const isRecorded = recordRequest(tx, 'unpin', request)
   writeRequest(tx, request, undefined)
-  // An expiry is no decision about the replaced request, so that one is listed again.
-  setReplaced(tx, request, ifExpiresAt === undefined ? { state: 'retired', retiredIn: tx.operation } : RELISTED)
+  // An expiry is no decision about the replaced request, so that one is listed again. A part's slot may be taken.
+  const relists = ifExpiresAt !== undefined && request.entry === undefined
+  setReplaced(tx, request, relists ? RELISTED : { state: 'retired', retiredIn: tx.operation })
   return { request, isRecorded }
 }
 
@@ -84,8 +90,12 @@ export function reportRequest(tx: Transaction, command: CommandOf<'report'>): Ou
   const size = before.isSizeFinal || command.size === undefined ? before.size : Math.max(before.size ?? 0, command.size)
   const reported: StoredRequest = { ...before, status, error, size, ...(status === 'pinned' && { isSizeFinal: true }) }
   const displaced = () => displacedBy(tx.tables, reported)
-  const { refusal, credit } = checkQuota(tx.tables, { before, after: reported, displaced })
-  const why = refusal ? ERRORS.QUOTA_EXCEEDED.text(refusal.data) : command.releases ? error : undefined
+  // The write of an entry has been acknowledged, so nothing releases it.
+  const mayFail = before.entry === undefined
+  const { refusal, credit } = mayFail
+    ? checkQuota(tx.tables, { before, after: reported, displaced })
+    : { credit: before.credit }
+  const why = refusal ? ERRORS.QUOTA_EXCEEDED.text(refusal.data) : mayFail && command.releases ? error : undefined
   const after = why === undefined ? { ...reported, credit } : released(before, why)
   writeRequest(tx, before, after)
   settleOlder(tx, after)
@@ -128,7 +138,7 @@ export function recountRequests(tx: Transaction, { account, ids }: CommandOf<'re
 }
 
 /** Whether the options that a user controls differ. */
-const differs = (a: RequestRecord, b: RequestRecord): boolean => differingOptions(a, b).length > 0
+export const differs = (a: RequestRecord, b: RequestRecord): boolean => differingOptions(a, b).length > 0
 
 const OPTIONS: readonly (readonly [string, (request: RequestRecord) => unknown])[] = [
   ['name', ({ name }) => name],
@@ -155,7 +165,7 @@ const extended = (before: RequestRecord, wanted: RequestRecord): RequestRecord =
 })
 
 /** Clients paginate by creation time, so it must be unique, and later than all that they may have seen. */
-function createdAtOf(
+export function createdAtOf(
   tables: Tables,
   { request, how }: Pick<CommandOf<'put'>, 'request' | 'how'>,
   before: StoredRequest | undefined,
@@ -174,7 +184,7 @@ function createdAtOf(
 }
 
 /** Keeps what is known about the content of an earlier request, unless more is asked for now. */
-function withProgress(
+export function withProgress(
   tx: Transaction,
   asked: RequestRecord,
   before: StoredRequest | undefined,
@@ -219,14 +229,14 @@ export function displacedBy(tables: Tables, request: StoredRequest, put?: Comman
 }
 
 /** Decides about the requests that `request` replaces, after its status may have changed. */
-function settleOlder(tx: Transaction, request: StoredRequest): void {
+export function settleOlder(tx: Transaction, request: StoredRequest): void {
   if (request.status === 'pinned') setReplaced(tx, request, { state: 'retired' })
   if (request.state === 'released') setReplaced(tx, request, RELISTED)
   if (request.keep !== undefined) retireVersions(tx, request)
 }
 
 /** Retires or relists the request that waits for this one. Its own predecessor follows when it is removed. */
-function setReplaced(
+export function setReplaced(
   tx: Transaction,
   { account, id, replaces }: StoredRequest,
   change: Pick<StoredRequest, 'state' | 'retiredIn'>,

@@ -1,15 +1,25 @@
 import { chargeChange } from './charges.ts'
 import { type Placing, updateHold } from './combine.ts'
 import { indexKeysOf, KEYS, requestKey } from './keys.ts'
-import { type Former, isListed, isUnreleased, recordOf, type Share, type StoredRequest } from './records.ts'
+import {
+  type Former,
+  hasContent,
+  isListed,
+  isUnreleased,
+  isWorthKeeping,
+  recordOf,
+  type Share,
+  type StoredRequest,
+} from './records.ts'
 import { canShare, dependentsOf, inheritedShare, keptShare } from './shares.ts'
+import { updateSlot } from './slots.ts'
 import { targetOf } from './target.ts'
 import type { Transaction } from './transaction.ts'
 
 type Maybe = StoredRequest | undefined
 
 /**
- * The only place that writes a request. It keeps the indexes, the usage and the pin in step. `placing` is set if the
+ * The only place that writes a request. It keeps the indexes, slots, usage and pin in step. `placing` is set if the
  * account has just asked for the request, and rewrites the pin even if nothing changes, so that peers retry it.
  * A version keeps the share that it has.
  */
@@ -39,6 +49,8 @@ function write(tx: Transaction, before: Maybe, written: Maybe, placing?: Placing
 
   updateUsage(tx, subject.account, before, after)
   updateVersions(tx, subject, before, after)
+  updateSlot(tx, before, after)
+  if (!hasContent(subject)) return
   const [held, holds] = [before, after].map((request) => (request && isUnreleased(request) ? request : undefined))
   if ((held === undefined) !== (holds === undefined) || (placing && holds))
     updateHold(tx, targetOf(subject).cid, { before: held, after: holds }, placing)
@@ -56,6 +68,7 @@ function updateUsage(tx: Transaction, account: string, before: Maybe, after: May
     if (request === undefined) return
     usage.pins += sign
     usage.credit = (usage.credit ?? 0) + sign * (request.credit ?? 0) || undefined
+    if (request.entry !== undefined) usage.entries = (usage.entries ?? 0) + sign || undefined
     if (isListed(request)) usage[request.status] += sign
   }
   count(before, -1)
@@ -78,10 +91,10 @@ function updateVersions(tx: Transaction, { account, name }: StoredRequest, befor
   tx.set(KEYS.versions(account, name), versions.length === 0 ? undefined : { ...named, versions })
 }
 
-/** Adds the history entry of the current log entry. Call this before the change. Returns false without an operation. */
+/** Adds the history entry of the current log entry. Call this before the change. Returns whether it has. */
 export function recordRequest(tx: Transaction, change: Former['change'], request: StoredRequest): boolean {
   const { operation } = tx
-  if (operation === undefined) return false
+  if (operation === undefined || !isWorthKeeping(request)) return false
   const generation = tx.tables.account(request.account)?.createdAt ?? 0
   const allocations = tx.pin(targetOf(request).cid)?.allocations ?? []
   writeFormer(tx, request.account, tx.index, { operation, change, generation, request: recordOf(request), allocations })

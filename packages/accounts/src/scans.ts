@@ -1,6 +1,6 @@
 import { type AbortOptions, ADMIN_ACCOUNT, type Row, type RowRange, type Rows } from '@cluster/interface'
 import { createdAtOf, entryOfKey, KEYS, rangeOf, timeRange } from './keys.ts'
-import type { Former, StoredAccount, StoredRequest, TokenRecord } from './records.ts'
+import type { Former, StoredAccount, StoredEntry, StoredRequest, TokenRecord } from './records.ts'
 import { type NamedPin, Tables } from './tables.ts'
 
 const NAMES_CHUNK = 200
@@ -11,7 +11,7 @@ export interface FormerEntry {
   readonly former: Former
 }
 
-async function* values<T>(rows: Rows, prefix: string, options: AbortOptions): AsyncGenerator<readonly T[]> {
+export async function* values<T>(rows: Rows, prefix: string, options: AbortOptions): AsyncGenerator<readonly T[]> {
   for await (const chunk of rows.scan({ ...rangeOf(prefix), ...options }))
     yield chunk.map(([, value]): T => JSON.parse(value))
 }
@@ -36,12 +36,28 @@ export async function* scanTemporaryTokens(
     yield chunk.flatMap(([key]) => tables.token(key.slice(prefix.length)) ?? [])
 }
 
-/** All requests of an account, listed or not, newest first. */
+/** The requests of an account that are no entries, listed or not, newest first. */
 export const scanRequests = (
   rows: Rows,
   account: string,
   options: AbortOptions,
 ): AsyncGenerator<readonly StoredRequest[]> => values(rows, KEYS.requests(account), options)
+
+/** The entries of an account, current or not, newest first. */
+export const scanEntries = (
+  rows: Rows,
+  account: string,
+  options: AbortOptions,
+): AsyncGenerator<readonly StoredEntry[]> => values(rows, KEYS.entries(account), options)
+
+export async function* scanRequestsAndEntries(
+  rows: Rows,
+  account: string,
+  options: AbortOptions,
+): AsyncGenerator<readonly StoredRequest[]> {
+  yield* scanRequests(rows, account, options)
+  yield* scanEntries(rows, account, options)
+}
 
 /** The names that can own requests, sorted: all accounts and the built-in one. */
 export async function ownerNames(rows: Rows, options: AbortOptions): Promise<readonly string[]> {

@@ -1,6 +1,6 @@
-import type { CidText, PeerId, Rows, Usage } from '@cluster/interface'
-import { KEYS, requestKey } from './keys.ts'
-import type { Former, StoredAccount, StoredRequest, TokenRecord } from './records.ts'
+import type { Bucket, CidText, ObjectName, PeerId, Rows, UploadName, Usage } from '@cluster/interface'
+import { KEYS, positionOf } from './keys.ts'
+import type { Former, StoredAccount, StoredEntry, StoredRequest, TokenRecord } from './records.ts'
 
 export interface StoredUsage extends Usage {
   /** The `createdAt` of the newest request so far. */
@@ -9,10 +9,28 @@ export interface StoredUsage extends Usage {
   readonly history: number
   /** The sum of the requests' credits. These bytes are freed whether the replacements succeed or fail. */
   readonly credit?: number | undefined
+  /** How many of `pins` are entries. The counts by status leave them out. */
+  readonly entries?: number | undefined
 }
 
+/** A bucket exists while it has a request or an object. An undo can bring back an object without that request. */
+export interface StoredBucket extends Bucket {
+  readonly hasRequest: boolean
+}
+
+/** The row of a slot: the `createdAt` of its request and, for an object, what a listing shows. */
+export type ObjectSlot = readonly [createdAt: number, cid: CidText, size: number, etag: string, modifiedAt: number]
+export type Slot = ObjectSlot | readonly [createdAt: number]
+
 /** For one CID: how many requests of an account ask for the same replication and depth. The latest come first. */
-export type Need = readonly [account: string, min: number, max: number, depth: number, requests: number]
+export type Need = readonly [
+  account: string,
+  min: number,
+  max: number,
+  depth: number,
+  requests: number,
+  areEntries?: true,
+]
 
 export interface NamedPin {
   /** The `createdAt` of each version, newest first. */
@@ -95,7 +113,29 @@ export class Tables {
   }
 
   requestAt(account: string, createdAt: number): StoredRequest | undefined {
-    return this.#read(requestKey({ account, createdAt }))
+    const position = positionOf(createdAt)
+    return this.#read(KEYS.requests(account) + position) ?? this.#read(KEYS.entries(account) + position)
+  }
+
+  bucket(account: string, name: string): StoredBucket | undefined {
+    return this.#read(KEYS.bucket(account, name))
+  }
+
+  object(account: string, { bucket, key }: ObjectName): StoredEntry<'object'> | undefined {
+    return this.#occupant(account, KEYS.object(account, bucket, key))
+  }
+
+  upload(account: string, { bucket, key, uploadId }: UploadName): StoredEntry<'upload'> | undefined {
+    return this.#occupant(account, KEYS.upload(account, bucket, key, uploadId))
+  }
+
+  part(account: string, uploadId: string, number: number): StoredEntry<'part'> | undefined {
+    return this.#occupant(account, KEYS.part(account, uploadId, number))
+  }
+
+  /** The caller knows the kind from the index in which it has found `createdAt`. */
+  entryAt<T extends StoredEntry>(account: string, createdAt: number): T | undefined {
+    return this.#read(KEYS.entries(account) + positionOf(createdAt))
   }
 
   needs(cid: CidText): readonly Need[] {
@@ -108,6 +148,11 @@ export class Tables {
 
   former(account: string, index: number): Former | undefined {
     return this.#read(KEYS.history(account, index))
+  }
+
+  #occupant<T extends StoredEntry>(account: string, key: string): T | undefined {
+    const slot = this.#read<Slot>(key)
+    return slot && this.entryAt(account, slot[0])
   }
 
   #read<T>(key: string): T | undefined {

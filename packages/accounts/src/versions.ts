@@ -8,14 +8,13 @@ import {
   type CidText,
   type Pin,
   type PinCriteria,
-  pinMarks,
   type Rows,
   requestersOf,
 } from '@cluster/interface'
 import { REQUESTERS_MAX } from './combine.ts'
 import { createdAtOf, KEYS, rangeOf } from './keys.ts'
 import { isListed, isUnreleased, type StoredRequest } from './records.ts'
-import { firstRows, ownerNames, scanHistory, scanNamedPins, scanRequests } from './scans.ts'
+import { firstRows, scanRequests } from './scans.ts'
 import { Tables } from './tables.ts'
 
 /** Only this many of an account's requests for one CID, the newest, give it their names. */
@@ -38,26 +37,6 @@ export async function versionNames(
   const tables = new Tables(rows)
   const keys = await firstRows(rows, { ...rangeOf(KEYS.cid(account, cid)), ...(signal && { signal }) }, REQUESTS_MAX)
   return namesOf(keys.map(([key]) => tables.requestAt(account, createdAtOf(key))))
-}
-
-/** Whether any account has a version that `save` has made. */
-export async function hasBackupVersions(rows: Rows, options: AbortOptions = {}): Promise<boolean> {
-  const tables = new Tables(rows)
-  for (const account of await ownerNames(rows, options))
-    for await (const chunk of scanNamedPins(rows, account, options))
-      for (const { versions } of chunk) {
-        const requests = versions.flatMap((createdAt) => tables.requestAt(account, createdAt) ?? [])
-        if (requests.some((request) => pinMarks(request).savedFrom !== undefined)) return true
-      }
-  return false
-}
-
-/** Whether the history has such a version. */
-export async function hasFormerBackups(rows: Rows, options: AbortOptions = {}): Promise<boolean> {
-  for await (const entries of scanHistory(rows, {}, options))
-    for (const { request } of entries.map(({ former }) => former))
-      if (request?.keep !== undefined && pinMarks(request).savedFrom !== undefined) return true
-  return false
 }
 
 /** Rules out most pins without reading a row. Every request of the administrators is a version of a named pin. */

@@ -17,6 +17,8 @@ export class State {
   readonly tables = new Tables(this.rows)
   /** The number of rows that scans have yielded. */
   scanned = 0
+  /** How many rows a scan yields at a time. */
+  chunk = 1
   #index = 0
 
   getSync(cid: CidText): Pin | undefined {
@@ -43,9 +45,11 @@ export class State {
 
   async *#scan({ gt, lt, isReversed }: RowRange): AsyncGenerator<readonly Row[]> {
     const rows = [...this.stored].filter(([key]) => key > gt && key < lt).sort(([a], [b]) => (a < b ? -1 : 1))
-    for (const row of isReversed ? rows.reverse() : rows) {
-      this.scanned++
-      yield [row]
+    if (isReversed) rows.reverse()
+    while (rows.length > 0) {
+      const chunk = rows.splice(0, this.chunk)
+      this.scanned += chunk.length
+      yield chunk
     }
   }
 }

@@ -323,6 +323,7 @@ export {
 } from './replicas.ts'
 export { type Replica, replicaOf, replicasIn, replicationOf } from './replication.ts'
 export {
+  holdsOnlyObjects,
   ownPinOf,
   type PinViews,
   pinViews,

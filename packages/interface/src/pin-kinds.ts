@@ -18,7 +18,7 @@ export const PinKey = {
   publishHidden: 'pin-publish-hidden',
   /** `true`: `publish` has made this version, and not another job, such as a backup. It serves nothing by itself. */
   fromPublish: 'published',
-  /** `CID ACCOUNT...`: some of the accounts that request the CID. */
+  /** `CID ACCOUNT...`: some of the accounts that request the CID, and then `(objects)` if only objects need it. */
   requestedBy: 'pin-requested-by',
   /** `CID OPTION...`: the administrator's own pin of a CID that accounts request. */
   ownOptions: 'pin-own-options',

@@ -7,9 +7,15 @@ import { withoutNamedPins } from './pin-names.ts'
 type Marked = Pick<Pin, 'cid' | 'metadata'>
 
 const SECOND = 1_000_000_000n
+/** Follows the requesters, and is no valid name of an account. A key of its own would add an index entry to each pin. */
+const OBJECTS = '(objects)'
 
 /** Some of the accounts that request a pin, the latest first. Empty if no account does. */
-export const requestersOf = (pin: Marked): readonly string[] => wordsOf(pin, PinKey.requestedBy) ?? []
+export const requestersOf = (pin: Marked): readonly string[] =>
+  wordsOf(pin, PinKey.requestedBy)?.filter((word) => word !== OBJECTS) ?? []
+
+/** Whether nothing but objects of buckets, or parts of their uploads, needs a pin. */
+export const holdsOnlyObjects = (pin: Marked): boolean => wordsOf(pin, PinKey.requestedBy)?.at(-1) === OBJECTS
 
 /** Removes the record of requests, so that the pin with all its options is the administrator's own. */
 export function withoutRequesters<T extends Marked>(pin: T): T {
@@ -52,9 +58,15 @@ export function pinViews(listed: Pin): PinViews {
 }
 
 /** Records in `combined` who requests it, and how to get `own` back. Its origins must start with those of `own`. */
-export function withRequesters(combined: Pin, requesters: readonly string[], own: Pin | undefined): Pin {
+export function withRequesters(
+  combined: Pin,
+  requesters: readonly string[],
+  own: Pin | undefined,
+  { areObjects = false } = {},
+): Pin {
   const { cid } = combined
-  const metadata = { ...combined.metadata, [PinKey.requestedBy]: `${cid} ${requesters.join(' ')}` }
+  const words = areObjects && own === undefined ? [...requesters, OBJECTS] : requesters
+  const metadata = { ...combined.metadata, [PinKey.requestedBy]: `${cid} ${words.join(' ')}` }
   if (own === undefined) return { ...combined, metadata }
   const { replicationFactorMin: min, replicationFactorMax: max, maxDepth, expireAt = 0n, origins } = own
   const options = `${cid} ${min} ${max} ${maxDepth} ${expireAt / SECOND} ${origins.length}`

@@ -39,7 +39,9 @@ const isPin = (item: Listed): item is Pin => 'maxDepth' in item
 
 /** The pinset has no expiry for a CID that is requested. It is unpinned once its own pin and all requests have expired. */
 async function expiryOf(rows: Rows, pin: Pin, options: AbortOptions): Promise<Pin['expireAt']> {
-  const accounts = [...new Set(new Tables(rows).needs(pin.cid).map(([account]) => account))].sort()
+  const needs = new Tables(rows).needs(pin.cid)
+  if (needs.some(([, , , , , areEntries]) => areEntries)) return undefined
+  const accounts = [...new Set(needs.map(([account]) => account))].sort()
   const { requests, next } = await queryRequests(rows, accounts, { cids: [pin.cid], limit: REQUESTS_MAX }, options)
   const ends = [
     ...ownPins([pin]).map(({ expireAt }) => expireAt),

@@ -9,6 +9,7 @@ import {
   type CidText,
   type Clock,
   type ConsensusSession,
+  holdsOnlyObjects,
   type PeerId,
   type Pin,
   PinKey,
@@ -41,7 +42,7 @@ export const hasOwnMark = (pin: Pick<Pin, 'metadata'>): boolean =>
 export async function isMarked({ consensus }: Pick<MarkDeps, 'consensus'>, pin: Pin): Promise<boolean> {
   const rows = consensus.accountLog?.rows
   if (hasOwnMark(pin)) return true
-  if (rows === undefined || !isRequested(pin)) return false
+  if (rows === undefined || !isRequested(pin) || holdsOnlyObjects(pin)) return false
   const accounts = new Set(new Tables(rows).needs(pin.cid).map(([account]) => account))
   const { requests } = await queryRequests(rows, [...accounts].sort(), { cids: [pin.cid] })
   return requests.some(hasOwnMark)

@@ -38,7 +38,7 @@ interface Turn {
   before: number | undefined
   /** Counts the writes to the account's requests. */
   writes: number
-  /** The number of its requests at its last turn. */
+  /** The number of its requests at its last turn, without entries. */
   pins?: number
 }
 
@@ -73,8 +73,10 @@ export class RequestWatcher {
     if (writes === undefined) this.#turns = undefined
     const turns = this.#turns
     if (turns !== undefined)
-      for (const { key } of writes ?? [])
-        if (subjectOfKey(key) === 'request') this.#wake(turns, key.split(' ')[1] ?? '')
+      for (const { key } of writes ?? []) {
+        const subject = subjectOfKey(key)
+        if (subject === 'request' || subject === 'entry') this.#wake(turns, key.split(' ')[1] ?? '')
+      }
     if (this.#isAsleep) this.#loop.trigger()
   }
 
@@ -124,7 +126,9 @@ export class RequestWatcher {
     const pending: Pending[] = []
     for (const [account, turn] of due) {
       const { writes } = turn
-      const { pins } = deps.store.tables.usage(account)
+      // A stream of overwrites would be a burst without end, since the old objects stay until the new ones are checked.
+      const { pins: all, entries = 0 } = deps.store.tables.usage(account)
+      const pins = all - entries
       const share = pins - (turn.pins ?? pins) > BURST ? SHARE_MIN : Math.floor(PROGRESS_MAX / due.length)
       turn.pins = pins
       const own = await this.#pick(account, turn, share, options)

@@ -3,9 +3,9 @@
  * IPFS would satisfy any request from the stored blocks, so whatever names a root asks here first.
  */
 
-import { namesWithHistory, queryRequests, targetOf } from '@cluster/accounts'
+import { entryOwners, isPrivate, namesWithHistory, queryRequests, scanHistory, targetOf } from '@cluster/accounts'
 import { plainPath } from '@cluster/connector-kit'
-import { type AbortOptions, ADMIN_ACCOUNT, type CidText, ClusterError, type Pin, pinMarks } from '@cluster/interface'
+import { type AbortOptions, ADMIN_ACCOUNT, type CidText, ClusterError, type Pin } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { hasOwnMark, isMarked, isOnlyRequested, RAW, rootOwnersOf } from '@cluster/peer-kit'
 import { formerPin } from '@cluster/replica'
@@ -27,12 +27,12 @@ function requestersOf({ store: { tables } }: AccountDeps, cid: CidText): readonl
   return [...new Set([...tables.needs(cid), ...tables.needs(wrapper)].map(([account]) => account))].sort()
 }
 
-/** Without search marks, as on Kubo, an upload looks like a pin by CID, unless `save` has made it. */
+/** Without search marks, as on Kubo, an upload looks like a pin by CID, unless it is an object or `save` has made it. */
 async function mayBeUpload(deps: AccountDeps, pin: Pin, owners: readonly string[]): Promise<boolean> {
   if (await isMarked(deps, pin)) return false
-  if (deps.ipfs.needsSearchMarks()) return true
+  if (deps.ipfs.needsSearchMarks() || entryOwners(deps.store.tables, pin.cid).length > 0) return true
   const { requests } = await queryRequests(deps.store.rows, owners, { cids: [pin.cid], limit: REQUESTS_MAX })
-  return requests.some((request) => pinMarks(request).savedFrom !== undefined)
+  return requests.some(isPrivate)
 }
 
 async function isPublishedBy(deps: AccountDeps, owner: string, cid: CidText, options: AbortOptions): Promise<boolean> {
@@ -68,7 +68,12 @@ async function isRemovedOpenTo({ deps, name }: Asker, cid: CidText, options: Abo
   }
   for await (const [entry] of deps.history.entries({ ...options, after: index - 1, through: index }))
     if (entry !== undefined) return name === ADMIN_ACCOUNT || hasOwnMark(formerPin(entry))
-  return undefined
+  // An overwritten object has entered the history earlier, and a part never does. Only a failure has no operation.
+  const operations = deps.history.grace.removalOperations(cid)
+  for (const operation of operations)
+    for await (const chunk of scanHistory(deps.store.rows, { account: name, operation }, options))
+      if (chunk.some(({ former }) => former.request?.cid === cid)) return true
+  return operations.length > 0 ? false : undefined
 }
 
 /** Whether the block of `cid` is the root of another owner's unpublished upload. Administrators may use any content. */

@@ -1,4 +1,4 @@
-import { isReadable, requestsByCid, type StoredRequest } from '@cluster/accounts'
+import { entryOwners, isReadable, requestsByCid, type StoredRequest } from '@cluster/accounts'
 import {
   type AbortOptions,
   type AccountHandlers,
@@ -202,7 +202,8 @@ function downloads(requests: AccountRequests): Pick<ClusterApi, 'resolveName' | 
     const [, namespace, root = '', ...rest] = (await ipfsPathOf(deps, requests.name, path, options)).split('/')
     const cid = namespace === 'ipns' ? await deps.ipfs.resolve(`/ipns/${root}`, options) : parseCid(root).toString()
     const found = await requests.allFor(cid, options)
-    if (found.some(isReadable)) return ['', namespace === 'ipns' ? 'ipfs' : namespace, cid, ...rest].join('/')
+    if (found.some(isReadable) || entryOwners(deps.store.tables, cid).includes(requests.name))
+      return ['', namespace === 'ipns' ? 'ipfs' : namespace, cid, ...rest].join('/')
     if (found.length === 0) throw new ClusterError('PIN_NOT_FOUND', { cid })
     throw new ClusterError('BAD_REQUEST', { why: `${cid} can be downloaded once it is pinned recursively` })
   }

@@ -1,7 +1,15 @@
 // biome-ignore-all lint/style/noRestrictedImports: reads exports
 
 import { parseBackupLine, restoreCommandOf, versionOf } from '@cluster/accounts'
-import { ClusterError, errorText, ownPinOf, type Pin, PinKey, withoutRequesters } from '@cluster/interface'
+import {
+  ClusterError,
+  errorText,
+  holdsOnlyObjects,
+  ownPinOf,
+  type Pin,
+  PinKey,
+  withoutRequesters,
+} from '@cluster/interface'
 import { accountLineOf, decodePinRecord, encodePinRecord, pinWrite } from '@cluster/pinset'
 import type { Index } from '@cluster/raft'
 import type { PinState } from './pin-state.ts'
@@ -71,7 +79,9 @@ async function load(state: PinState, records: Records, accountsVersion: number):
   if (refusal !== undefined) throw badInput(`cannot import: ${new ClusterError(refusal.code, refusal.data).message}`)
   const pins = records.flatMap((record) => (accountLineOf(record) === undefined ? decodePinRecord(record) : []))
   // The requests have brought back their pins. If they are missing from the input, the content is kept all the same.
-  const own = (pin: Pin) => ownPinOf(pin) ?? (state.getSync(pin.cid) === undefined ? withoutRequesters(pin) : [])
+  // But parts and overwritten objects are left out on purpose, and nobody would ever remove their pins.
+  const isOrphan = (pin: Pin) => state.getSync(pin.cid) === undefined && !holdsOnlyObjects(pin)
+  const own = (pin: Pin) => ownPinOf(pin) ?? (isOrphan(pin) ? withoutRequesters(pin) : [])
   await state.load(
     [],
     pins.flatMap(own).map((pin) => pinWrite({ type: 'pin', pin }, state.appliedIndex())),

@@ -39,6 +39,8 @@ const ADDITIONS: ReadonlySet<string> = new Set([
   'revoke',
   'members',
   'put',
+  // It adds no line, but decides whether the condition of a later `put` holds.
+  'erase',
   'version',
   'recount',
   'suspend',

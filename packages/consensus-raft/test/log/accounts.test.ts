@@ -5,6 +5,7 @@ import { type Entry, EntryType } from '@cluster/raft'
 import { silentLogger } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
+import { account, begin, bucket, createBucket, erase, putObject, putPart } from '../../../accounts/test/entries.ts'
 import { encodeAccountCommand } from '../../src/log/account-command.ts'
 import { importRecords } from '../../src/log/import-records.ts'
 import { encodeLogOp } from '../../src/log/log-op.ts'
@@ -109,3 +110,32 @@ it('an import of a request without its account is refused', async () => {
   const text = (await exportOf(await stateOf(LOG))).replace(/^{"account".*\n/, '')
   await expect(imported(text)).rejects.toThrow('account "alice" does not exist')
 })
+
+const logOf = (...commands: readonly Command[]): readonly Entry[] =>
+  [
+    { type: 'version', version: 3 } as const,
+    { type: 'account', account: { name: account, createdAt: 1, quota: {} } } as const,
+    createBucket(),
+    ...commands,
+  ].map((each, i) => ({ index: i + 1, term: 1, type: EntryType.command, data: command(each) }))
+
+const etagsOf = ({ rows }: PinState, keys: readonly string[]) =>
+  keys.map((key) => new Tables(rows).object(account, { bucket, key })?.entry.etag)
+
+it('an import leaves no pin of a part or an overwritten object', async () => {
+  const log = logOf(putObject(1, 'a', 0), putObject(2, 'a', 1), begin(3, 'b'), putPart(4, 'b', 3, 1, 2))
+  const origin = await stateOf(log)
+  const { state } = await imported(await exportOf(origin))
+  expect([origin.count, state.count, etagsOf(state, ['a'])]).toEqual([3, 1, ['1']])
+})
+
+it.each([3, 4])(
+  'an export has the objects that the log writes after entry %i, and ignores deletes',
+  async (applied) => {
+    const ifNew = { ifNoneMatch: ['*'] }
+    const writes = [putObject(1, 'a', 0), erase('a'), putObject(2, 'a', 1, ifNew), putObject(3, 'a', 2, ifNew)]
+    const log = logOf(...writes, putObject(4, 'b', 0), erase('b'))
+    const { state } = await imported(await exportOf(await stateOf(log.slice(0, applied)), log))
+    expect(etagsOf(state, ['a', 'b'])).toEqual(['1', '0'])
+  },
+)

@@ -1,6 +1,6 @@
 /** The history as users see it. Former pins and former requests are stored apart, and are listed together here. */
 
-import { type Former, isListed, scanHistory, Tables, targetOf } from '@cluster/accounts'
+import { type Former, isCurrent, scanHistory, Tables, targetOf } from '@cluster/accounts'
 import type { Operations } from '@cluster/interface'
 import {
   type AbortOptions,
@@ -219,7 +219,7 @@ function ofFormer(deps: BulkDeps, former: Former | undefined): Change[] {
   const { change, request } = former
   const isUndone = async () => {
     const now = tablesOf(deps).request(request.account, request.id)
-    if (now?.status !== 'pinned' || !isListed(now)) return false
+    if (now?.status !== 'pinned' || !isCurrent(now)) return false
     return change === 'unpin' || isAsBefore(deps, claimOf(request), claimOf(now))
   }
   return [{ ...changeOf(deps, { operation, change }, pinOfRequest(request), targetOf(request).cid), isUndone }]

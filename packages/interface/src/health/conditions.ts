@@ -296,7 +296,8 @@ const TABLE = {
     severity: 'warning',
     scope: 'cluster',
     delayMinutes: 15,
-    meaning: 'The cluster has backups, but refuses `save`, since an IPFS node serves strangers or is unknown.',
+    meaning:
+      'The cluster has backups or buckets, but refuses to add to them, since an IPFS node serves strangers or is unknown.',
     fix: 'Run `ipfs-cluster-ctl save`, whose error names the peers and the fix. See docs/operations/security.md#who-can-read-your-content.',
     test: ({ refusesSaves }) =>
       refusesSaves ? [{ summary: 'New backups are refused, because an IPFS node may serve strangers' }] : [],

@@ -1,6 +1,6 @@
 /** A claim is one owner's wish that a CID be stored: an administrator's plain pin, or a request in the account log. */
 
-import type { RequestRecord, StoredRequest } from '@cluster/accounts'
+import { nameOfEntry, type RequestRecord, type StoredRequest } from '@cluster/accounts'
 import type { ConsensusSession, Rows } from '@cluster/interface'
 import {
   dateOf,
@@ -22,38 +22,57 @@ export interface Claim extends Pin {
 }
 
 interface RequestFacts
-  extends Pick<RequestRecord, 'account' | 'id' | 'createdAt' | 'keep' | 'size' | 'isSizeFinal' | 'isWrapped'> {
+  extends Pick<
+    RequestRecord,
+    'account' | 'id' | 'createdAt' | 'keep' | 'size' | 'isSizeFinal' | 'isWrapped' | 'entry'
+  > {
   /** Why it has failed for good. It is then listed, but holds nothing. */
   readonly failure?: string | undefined
   /** For a former request: the `createdAt` of its account, whose name may belong to another one by now. */
   readonly generation?: number | undefined
   /** Sorts the steps of a plan, where versions must be written by age. */
   readonly order?: string | undefined
+  /** For a former object: it gets its key back even from a newer one. */
+  readonly displaces?: boolean | undefined
 }
 
 export type RequestClaim = Claim & { readonly request: RequestFacts }
 
 export const isRequestClaim = (claim: Claim): claim is RequestClaim => claim.request !== undefined
 
-type More = Pick<RequestFacts, 'failure' | 'generation' | 'order'> & { readonly allocations?: readonly PeerId[] }
+type More = Pick<RequestFacts, 'failure' | 'generation' | 'order' | 'displaces'> & {
+  readonly allocations?: readonly PeerId[]
+}
 
 /** `allocations` are the peers that a former request had. */
 export function claimOf(
   record: RequestRecord & Pick<StoredRequest, 'state' | 'error'>,
   { allocations = [], ...more }: More = {},
 ): RequestClaim {
-  const { account, id, createdAt, keep, size, isSizeFinal, isWrapped, state, error = '' } = record
+  const { account, id, createdAt, keep, size, isSizeFinal, isWrapped, entry, state, error = '' } = record
   const failure = state === 'released' ? error : undefined
-  const request = { account, id, createdAt, keep, size, isSizeFinal, isWrapped, failure, ...more }
+  const request = {
+    account,
+    id,
+    createdAt,
+    keep,
+    size,
+    isSizeFinal,
+    isWrapped,
+    ...(entry && { entry }),
+    failure,
+    ...more,
+  }
   return { ...optionsOf(record, record.metadata), allocations, request }
 }
 
 /** The inverse of `claimOf`. */
 export function recordOfClaim({
-  request: { failure, generation, order, ...facts },
+  request: { failure, generation, order, displaces, ...facts },
   ...pin
 }: RequestClaim): RequestRecord {
-  const { cid, name, metadata, origins, mode, replicationFactorMin, replicationFactorMax, expireAt } = pin
+  const { cid, metadata, origins, mode, replicationFactorMin, replicationFactorMax, expireAt } = pin
+  const name = facts.entry === undefined ? pin.name : ''
   const expiresAt = expireAt === undefined ? undefined : millisOf(expireAt)
   return { ...facts, cid, name, metadata, origins, mode, replicationFactorMin, replicationFactorMax, expiresAt }
 }
@@ -67,10 +86,11 @@ export function pinOfRequest(record: RequestRecord): SizedPin {
 }
 
 function optionsOf(record: RequestRecord, metadata: Pin['metadata']): Pin {
-  const { cid, name, origins, mode, replicationFactorMin, replicationFactorMax, expiresAt } = record
+  const { cid, entry, origins, mode, replicationFactorMin, replicationFactorMax, expiresAt } = record
+  const name = entry === undefined ? record.name : nameOfEntry(entry)
   const expireAt = expiresAt === undefined ? undefined : nanosOf(expiresAt)
   const pin = pinOf(cid, { name, metadata, origins, mode, replicationFactorMin, replicationFactorMax, expireAt })
-  return { ...pin, timestamp: nanosOf(dateOf(record)) }
+  return { ...pin, timestamp: nanosOf(entry?.modifiedAt ?? dateOf(record)) }
 }
 
 const versionOf = ({ request }: Claim) => request?.keep && `${request.keep} ${request.createdAt}`

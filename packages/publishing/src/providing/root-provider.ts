@@ -2,6 +2,7 @@ import {
   type CidText,
   type Clock,
   errorText,
+  holdsOnlyObjects,
   IpfsPinStatus,
   isAllocatedTo,
   type Logger,
@@ -78,6 +79,7 @@ export class RootProvider {
 
   /** Every peer announces sharded content, so that a reader connects to the holders of its shards. */
   #isCandidate(pin: Pin): boolean {
+    if (holdsOnlyObjects(pin)) return false
     return rulesOf(pin).isAnnounced && (pin.type === PinType.meta || isAllocatedTo(pin, this.#deps.self))
   }
 

@@ -25,6 +25,9 @@ const UNPINNED: GracePeriod = {
   maxDepth: -1,
 }
 
+/** Stands for the operation of a removal that no history explains. */
+const UNEXPLAINED = 'snapshot'
+
 type Deadline = Pick<GracePeriod, 'until' | 'term'>
 
 const NO_DEADLINE: Deadline = { until: 0, term: undefined }
@@ -116,6 +119,11 @@ export class GraceRules {
   /** The log index at which a root was removed, for as long as collections spare its content. */
   removalIndex(cid: CidText): number | undefined {
     return this.#deps.periods.get(cid)?.index || undefined
+  }
+
+  /** The IDs of the operations that have removed it. */
+  removalOperations(cid: CidText): readonly string[] {
+    return this.#deps.periods.get(cid)?.operations.filter((id) => id !== UNEXPLAINED) ?? []
   }
 
   graceIndex(cid: CidText): number | undefined {
@@ -220,7 +228,7 @@ export class GraceRules {
       ...UNPINNED,
       isPinned: true,
       index,
-      operations: ['snapshot'],
+      operations: [UNEXPLAINED],
       ...this.#deadlineOf(),
     })
     return true

@@ -1,3 +1,4 @@
+import { nameOfEntry } from '@cluster/accounts'
 import {
   badRequest,
   type ChangeOptions,
@@ -73,11 +74,17 @@ function selectorOf(selection: PinSelection) {
   const seen = { cid: unseen(cidsOf(selection)), name: unseen(names) }
   const fields = ['cid', 'name'] as const
   return {
-    selects(pin: Pin): boolean {
-      if (filter !== undefined) return matches(filter, pin)
-      const found = fields.filter((field) => (field === 'cid' ? hasCid(pin) : seen.name.has(pin.name)))
-      for (const field of found) seen[field].set(pin[field], true)
-      return found.length > 0
+    selects(claim: Claim): boolean {
+      if (filter !== undefined) return matches(filter, claim)
+      const bucket = claim.request?.entry?.bucket
+      // The name of a bucket stands for all of its objects.
+      const named = [claim.name, ...(bucket === undefined ? [] : [nameOfEntry({ bucket })])].filter((name) =>
+        seen.name.has(name),
+      )
+      const isByCid = bucket === undefined && hasCid(claim)
+      for (const name of named) seen.name.set(name, true)
+      if (isByCid) seen.cid.set(claim.cid, true)
+      return isByCid || named.length > 0
     },
     *missing(): Generator<Step> {
       for (const field of fields)

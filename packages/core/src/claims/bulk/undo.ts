@@ -1,3 +1,4 @@
+import { hasContent } from '@cluster/accounts'
 import { type ChangeOptions, ClusterError, PinType, type RestoredPin, rulesOf } from '@cluster/interface'
 import type { Step } from '@cluster/peer-kit'
 import { type Caller, type Claim, type ClaimStore, stepOf } from '@cluster/peer-kit'
@@ -78,6 +79,7 @@ async function contentOf(
   // A direct pin has protected only the root in the meantime.
   const isDeeper = what.split(', ').includes('mode')
   if (!(change === 'add' || isDeeper || isRestored) || record !== undefined || rulesOf(pin).isInline) return undefined
+  if (pin.request !== undefined && !hasContent(pin.request)) return undefined
   const { cid, maxDepth } = pin
   const held = pin.request === undefined ? pin : await state.get(cid)
   return { cid, maxDepth: held?.type === PinType.meta ? 0 : maxDepth }

@@ -1,6 +1,6 @@
 /** Keeps backups away from IPFS nodes that serve strangers (docs/internals/content.md#backups-and-strangers). */
 
-import { hasBackupVersions, hasFormerBackups } from '@cluster/accounts'
+import { formerPrivateContent, type PrivateContent, privateContent } from '@cluster/accounts'
 import {
   type AbortOptions,
   ClusterError,
@@ -18,7 +18,7 @@ import { Cached, ownPin } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { MemberRecords, MemberRecordsDeps, RemotePeers } from '@cluster/peer-kit/rpc'
 import { memberNodes, type NodeKind, queryNode, savedAnswers, wasPrivate } from '@cluster/peer-kit/rpc'
-import { type JsonFiles, within } from '@cluster/runtime'
+import { type JsonFiles, unlessAborted, within } from '@cluster/runtime'
 import type { PeerNames } from './peer-names.ts'
 
 /** What this peer's own node has been so far. It is `new` until the peer has entered a cluster. */
@@ -42,6 +42,7 @@ export interface BackupGuardDeps extends MemberRecordsDeps {
 const QUERY_TIMEOUT_MS = 5_000
 const NAMES_MAX = 10
 const VERSIONS_TTL_MS = 60_000
+const NODES_TTL_MS = 10_000
 
 /** Clients show only the message of an error. */
 const FIXES = ERRORS.BACKUPS_EXPOSED.fix
@@ -52,6 +53,8 @@ export class BackupGuard {
   readonly nodes: MemberRecords<NodeKind>
   readonly #deps: BackupGuardDeps
   readonly #hasVersions: Cached<boolean>
+  /** Rejects unless all nodes are private. */
+  readonly #privateNodes: Cached<void>
   /** Undefined for data without a record, until `assertMayRun` has asked the members. */
   #own: OwnKind | undefined
 
@@ -60,8 +63,9 @@ export class BackupGuard {
     this.nodes = memberNodes({ ...deps, isLazy: () => !this.#guardsEntry || this.#kind === 'public' })
     this.#hasVersions = new Cached(deps.clock, VERSIONS_TTL_MS, async () => {
       const { accountLog } = deps.consensus
-      return accountLog !== undefined && hasBackupVersions(accountLog.rows)
+      return accountLog !== undefined && (await privateContent(accountLog.rows)) !== undefined
     })
+    this.#privateNodes = new Cached(deps.clock, NODES_TTL_MS, () => this.#assertPrivateNodes('objects', false, {}))
   }
 
   /** False while it is unknown whether a node that has become public holds backups. */
@@ -92,28 +96,44 @@ export class BackupGuard {
 
   /** Call this before a backup enters the cluster. An account does not get to know the peers. Throws BACKUPS_EXPOSED. */
   async assertMaySave({ namesPeers, ...options }: { readonly namesPeers: boolean } & AbortOptions): Promise<void> {
-    const { policy, consensus } = this.#deps
     // The acceptance may just have been withdrawn, or a member added, through another peer.
-    await policy.catchUp(options)
+    await this.#deps.policy.catchUp(options)
+    if (!(await this.#isAccepted())) await this.#assertPrivateNodes('a backup', namesPeers, options)
+  }
+
+  /**
+   * Call this before a bucket or an object enters the cluster. Once there is one, no public node can enter, so further
+   * writes share one check. Throws BACKUPS_EXPOSED.
+   */
+  async assertMayStoreObjects({ isFirst, ...options }: { readonly isFirst: boolean } & AbortOptions): Promise<void> {
+    if (isFirst) await this.#deps.policy.catchUp(options)
     if (await this.#isAccepted()) return
-    const kinds = await this.#byKind(consensus.peers.storagePeers(), options)
+    await (isFirst
+      ? this.#assertPrivateNodes('objects', false, options)
+      : unlessAborted(this.#privateNodes.get(), options.signal))
+  }
+
+  async #assertPrivateNodes(what: 'a backup' | 'objects', namesPeers: boolean, options: AbortOptions): Promise<void> {
+    const kinds = await this.#byKind(this.#deps.consensus.peers.storagePeers(), options)
     const [open, unknown] = [[...(kinds.public ?? []), ...(kinds.opened ?? [])], kinds.unknown ?? []]
     if (open.length + unknown.length === 0) return
+    // Only accounts have objects, so their operator gets no other message.
+    const fix = what === 'objects' ? `ask its operator to ${FIXES}` : 'ask its operator'
     if (!namesPeers)
-      throw refusal('cannot store a backup: an IPFS node of this cluster may serve strangers. Fix: ask its operator')
+      throw refusal(`cannot store ${what}: an IPFS node of this cluster may serve strangers. Fix: ${fix}`)
     throw refusal(
       open.length > 0
-        ? `cannot store a backup: strangers could read it from the IPFS node of ${this.#names(open)}. Fix: ${FIXES}`
-        : `cannot store a backup: no running member knows whether the IPFS node of ${this.#names(unknown)} serves strangers. Fix: start each peer named once, or remove it with \`ipfs-cluster-ctl peers rm\``,
+        ? `cannot store ${what}: strangers could read it from the IPFS node of ${this.#names(open)}. Fix: ${FIXES}`
+        : `cannot store ${what}: no running member knows whether the IPFS node of ${this.#names(unknown)} serves strangers. Fix: start each peer named once, or remove it with \`ipfs-cluster-ctl peers rm\``,
     )
   }
 
   /** Whether a join token must keep out a node that serves strangers. That also protects plain uploads. */
   async isPrivate(): Promise<boolean> {
-    return this.#kind === 'private' ? !(await this.#isAccepted()) : this.#hasPrivateBackups({})
+    return this.#kind === 'private' ? !(await this.#isAccepted()) : (await this.#privateContent({})) !== undefined
   }
 
-  /** Whether `save` is in use, and needs private nodes. It is cheap enough for `health`, but may lag behind `save`. */
+  /** Whether `save` or a bucket is in use, and needs private nodes. It is cheap enough for `health`, but may lag. */
   async hasPrivateVersions(): Promise<boolean> {
     return (await this.#hasVersions.get()) && !(await this.#isAccepted())
   }
@@ -122,13 +142,14 @@ export class BackupGuard {
   async assertMayJoin(peer: PeerId, options: AbortOptions): Promise<void> {
     const { consensus, policy, remote, clock } = this.#deps
     if (!this.#guardsEntry || consensus.peers.storagePeers().includes(peer)) return
-    if (!(await this.#hasPrivateBackups(options))) return
+    const content = await this.#privateContent(options)
+    if (content === undefined) return
     const kind = await within(clock, QUERY_TIMEOUT_MS, options, (to) => queryNode(remote, peer, to))
     if (kind === 'private') return
     await policy.catchUp(options)
     if (await this.#isAccepted()) return
     throw refusal(
-      `this cluster has backups, but the IPFS node of ${peer} serves strangers, or that peer runs an earlier release. Fix: ${FIXES}`,
+      `this cluster has ${content}, but the IPFS node of ${peer} serves strangers, or that peer runs an earlier release. Fix: ${FIXES}`,
     )
   }
 
@@ -140,8 +161,8 @@ export class BackupGuard {
     if (this.#kind === 'private' || this.#own === 'public') return
     // Releases up to 1.3.0 kept no record, and an upgrade must not stop a peer that was public before.
     const hasChanged = this.#own !== undefined || wasPrivate(await this.nodes.recordedByOthers(this.#deps.self, {}))
-    if (hasChanged && (await this.#hasPrivateBackups({})))
-      throw refusal('this cluster has backups, but the IPFS node of this peer serves strangers')
+    const content = hasChanged && (await this.#privateContent({}))
+    if (content) throw refusal(`this cluster has ${content}, but the IPFS node of this peer serves strangers`)
     await this.#record('public')
   }
 
@@ -159,17 +180,19 @@ export class BackupGuard {
     return (await ownPin(this.#deps.consensus.pinset, PUBLIC_BACKUPS.cid)) !== undefined
   }
 
-  /** Removed backups count, since the nodes keep their blocks. */
-  async #hasPrivateBackups(options: AbortOptions): Promise<boolean> {
+  /** What has been removed counts, since the nodes keep its blocks. */
+  async #privateContent(options: AbortOptions): Promise<PrivateContent | undefined> {
     const { pinset, accountLog } = this.#deps.consensus
-    if (await this.#isAccepted()) return false
-    for (const has of [hasBackupVersions, hasFormerBackups])
-      if (accountLog !== undefined && (await has(accountLog.rows, options))) return true
+    if (await this.#isAccepted()) return undefined
+    for (const find of [privateContent, formerPrivateContent]) {
+      const found = accountLog && (await find(accountLog.rows, options))
+      if (found !== undefined) return found
+    }
     const current = () => pinset.list({ ...options, criteria: { metadata: [[PinKey.savedFrom, PINSET_BACKUP]] } })
     for (const list of [current, this.#deps.formerPins])
       for await (const pins of list(options))
-        if (pins.some((pin) => pinMarks(pin).savedFrom === PINSET_BACKUP)) return true
-    return false
+        if (pins.some((pin) => pinMarks(pin).savedFrom === PINSET_BACKUP)) return 'backups'
+    return undefined
   }
 
   async #byKind(peers: readonly PeerId[], options: AbortOptions) {

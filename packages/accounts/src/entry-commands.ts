@@ -1,0 +1,151 @@
+/** The rules for buckets, objects, multipart uploads and parts (README.md#entries). */
+
+import type { CidText, ObjectName } from '@cluster/interface'
+import type { CommandOf, Outcome, Refusal } from './commands.ts'
+import { replacedBy } from './displaced.ts'
+import { checkQuota } from './quota.ts'
+import { type Entry, hasContent, type RequestRecord, type StoredRequest } from './records.ts'
+import {
+  createdAtOf,
+  differs,
+  forOtherContent,
+  isOpen,
+  removeRequest,
+  setReplaced,
+  settleOlder,
+  withProgress,
+} from './request-commands.ts'
+import { recordRequest, writeRequest } from './request-store.ts'
+import { bucketId, occupantOf, slotKey } from './slots.ts'
+import type { Tables } from './tables.ts'
+import { targetOf } from './target.ts'
+import type { Transaction } from './transaction.ts'
+
+type Put = CommandOf<'put'>
+type Maybe = StoredRequest | undefined
+/** What is known of an entry before its content. */
+type Place =
+  | { readonly kind: 'bucket' }
+  | (ObjectName & { readonly kind: 'object' | 'upload' | 'part'; readonly uploadId?: string | undefined })
+
+export function putEntry(tx: Transaction, command: Put, entry: Entry): Outcome {
+  const { tables } = tx
+  const { request: wanted, allocations, condition } = command
+  const { account } = wanted
+  if (!isOpen(tables, account)) return { refusal: { code: 'ACCOUNT_NOT_FOUND', data: { account } } }
+  const isRestore = command.how === 'restore'
+  const before = tables.request(account, wanted.id)
+  if (before !== undefined && !isSameEntry(before, wanted, entry)) return forOtherContent(wanted)
+  if (before !== undefined && !isRestore) return { request: before }
+  const occupant = occupantOf(tables, wanted)
+  if (isRestore && !command.displaces && occupant && occupant.createdAt >= wanted.createdAt) return {}
+  const unmet = isRestore
+    ? undefined
+    : (sourceRefusal(tables, command) ?? writeRefusal(tables, account, entry, condition))
+  if (unmet !== undefined) return { refusal: unmet }
+
+  const upload = isRestore ? undefined : uploadOf(tables, account, entry)
+  const completed = entry.kind === 'object' ? upload : undefined
+  const after = requestToWrite(tx, command, { before, occupant, upload })
+  const displaced = () => replacedBy(tables, after, occupant)
+  // The bytes of a completed upload were admitted as parts, and the object takes the place of the upload's request.
+  const { refusal, credit } = command.ignoresQuota || completed ? {} : checkQuota(tables, { before, after, displaced })
+  if (refusal !== undefined) return { refusal }
+
+  // The occupant enters the history now, while it is known to be what the key had. Its removal joins this operation.
+  const isRecorded = occupant
+    ? recordRequest(tx, 'unpin', occupant)
+    : before !== undefined && differs(before, after) && recordRequest(tx, 'overwrite', before)
+  writeRequest(tx, completed, undefined)
+  if (occupant !== undefined) {
+    // A request waits for only one other, so an object that returns gives up the one that it had replaced.
+    if (before !== undefined) setReplaced(tx, before, { state: 'retired' })
+    writeRequest(tx, occupant, { ...occupant, state: 'replaced', replacedBy: after.id, retiredIn: tx.operation })
+  }
+  writeRequest(tx, before, { ...after, credit }, { allocations, time: wanted.createdAt })
+  settleOlder(tx, after)
+  return { request: after, isRecorded }
+}
+
+const isSameEntry = (stored: StoredRequest, wanted: RequestRecord, entry: Entry): boolean =>
+  stored.entry !== undefined && stored.cid === wanted.cid && slotKey(stored, stored.entry) === slotKey(wanted, entry)
+
+/** The upload that a part belongs to, or that an object completes. */
+const uploadOf = (tables: Tables, account: string, place: Place): Maybe =>
+  place.kind !== 'bucket' && place.uploadId !== undefined
+    ? tables.upload(account, { ...place, uploadId: place.uploadId })
+    : undefined
+
+/** Of the options of a pin, an entry has only the replication. So no mark can publish it, or let IPFS search for it. */
+function requestToWrite(
+  tx: Transaction,
+  { request, how, displaces, ignoresQuota }: Put,
+  { before, occupant, upload }: { readonly before: Maybe; readonly occupant: Maybe; readonly upload: Maybe },
+): StoredRequest {
+  const { difference, keep, ...wanted } = request
+  const kind = wanted.entry?.kind
+  // The occupant of a slot is the newest request for it, which is what a later restore goes by.
+  const ordering = { request: wanted, how: displaces && occupant ? ('create' as const) : how }
+  const asked: RequestRecord = {
+    ...wanted,
+    name: '',
+    metadata: {},
+    origins: [],
+    mode: 'recursive',
+    createdAt: before && !occupant ? before.createdAt : createdAtOf(tx.tables, ordering, undefined),
+    expiresAt: kind === 'upload' ? wanted.expiresAt : kind === 'part' ? upload?.expiresAt : undefined,
+    isSizeFinal: true,
+  }
+  const written: StoredRequest = hasContent(asked)
+    ? withProgress(tx, asked, before, occupant?.id ?? before?.replaces)
+    : { ...asked, status: 'pinned' }
+  return ignoresQuota ? { ...written, isRestored: true } : written
+}
+
+/** The accounts that hold a CID in an object or a part, itself or through a wrapper. */
+export const entryOwners = (tables: Tables, cid: CidText): readonly string[] =>
+  [cid, targetOf({ cid, mode: 'recursive', isWrapped: true }).cid]
+    .flatMap((held) => tables.needs(held))
+    .flatMap(([account, , , , , areEntries]) => (areEntries ? account : []))
+
+/** A copy brings no blocks, so they must not have been without a pin in between. */
+const sourceRefusal = (tables: Tables, { request: { account, cid }, condition }: Put): Refusal | undefined =>
+  condition?.source && !entryOwners(tables, cid).includes(account)
+    ? { code: 'OBJECT_NOT_FOUND', data: condition.source }
+    : undefined
+
+/** Why a new entry cannot be written now. A peer can ask before it reads the content. */
+export function writeRefusal(
+  tables: Tables,
+  account: string,
+  place: Place,
+  { ifMatch, ifNoneMatch, mayOverwrite }: Put['condition'] = {},
+): Refusal | undefined {
+  if (place.kind === 'bucket') return undefined
+  const { kind, bucket, key, uploadId } = place
+  if (tables.bucket(account, bucket) === undefined) return { code: 'BUCKET_NOT_FOUND', data: { bucket } }
+  if (uploadId !== undefined && uploadOf(tables, account, place) === undefined)
+    return { code: 'UPLOAD_NOT_FOUND', data: { id: uploadId } }
+  if (kind !== 'object') return undefined
+  const data = { bucket, key }
+  const etag = tables.object(account, data)?.entry.etag
+  if (etag === undefined) return ifMatch && { code: 'OBJECT_NOT_FOUND', data }
+  if ((ifMatch && !matches(ifMatch, etag)) || (ifNoneMatch && matches(ifNoneMatch, etag)))
+    return { code: 'CONDITION_FAILED', data }
+  return mayOverwrite ? undefined : { code: 'SCOPE_MISSING', data: { scope: 'unpin' } }
+}
+
+const matches = (etags: readonly string[], etag: string): boolean => etags.includes('*') || etags.includes(etag)
+
+export function eraseEntry(tx: Transaction, { account, bucket, key, ifMatch, operation }: CommandOf<'erase'>): Outcome {
+  const remove = (id: string) => removeRequest(tx, { type: 'remove', account, id, operation })
+  if (key === undefined) {
+    const { objects = 0 } = tx.tables.bucket(account, bucket) ?? {}
+    return objects > 0 ? { refusal: { code: 'BUCKET_NOT_EMPTY', data: { bucket, objects } } } : remove(bucketId(bucket))
+  }
+  const object = tx.tables.object(account, { bucket, key })
+  if (object === undefined) return {}
+  if (ifMatch && !matches(ifMatch, object.entry.etag))
+    return { refusal: { code: 'CONDITION_FAILED', data: { bucket, key } } }
+  return remove(object.id)
+}
