@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type AddOptions, ClusterError, type Pin, pinOf } from '@cluster/interface'
+import { type AddOptions, type AddSource, ClusterError, type Pin, pinOf } from '@cluster/interface'
 import { withTrailer } from '@cluster/runtime/backup'
 import { eventually, FakeClusterApi, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -190,6 +190,34 @@ it('a backup can be pinned in the cluster, for as long as its file is kept', asy
     name: at('1000'),
     expireAt: BigInt(peer.clock.now() + 2 * HOUR_MS) * 1_000_000n,
   } satisfies Partial<AddOptions>)
+})
+
+it('the pinned copy of a backup lacks only the S3 keys, and has a valid checksum', async () => {
+  const fields = { account: 'alice', label: 'a\u2028b', scopes: ['read'], createdAt: 1, hash: '0'.repeat(64) }
+  const lineOf = (value: object) => `${JSON.stringify(value)}\n`
+  const token = lineOf({ token: { ...fields, id: 'a'.repeat(12) } })
+  const key = lineOf({ token: { v3: { token: { ...fields, id: 'b'.repeat(12), secret: 'hush' } } } })
+  // These fill several chunks of the file.
+  const pins = lineOf({ cid: A, name: 'é'.repeat(100) }).repeat(1_000)
+  const backupOf = (...lines: string[]) =>
+    withTrailer(ReadableStream.from(lines), { cluster: 'first', time: '2026-12-20T10:00:00.000Z', index: 0 })
+  const pinned: Uint8Array[] = []
+  const peer = new Peer(
+    { isPinned: true },
+    {
+      cluster: {
+        backup: () => backupOf(key + token, pins),
+        async *add(sources) {
+          for await (const source of sources as AsyncIterable<AddSource>)
+            if (source.type === 'file') pinned.push(...(await Array.fromAsync(source.content)))
+          yield { name: '', cid: A, bytes: 1n, size: 1n, allocations: [] }
+        },
+      },
+    },
+  )
+  await peer.after(0)
+  expect(readFileSync(join(peer.folder, at('1000')), 'utf8')).toContain('hush')
+  expect(Buffer.concat(pinned).toString()).toBe((await Array.fromAsync(backupOf(token, pins))).join(''))
 })
 
 it('backups that are dated in the future neither delay nor displace a new one', async () => {

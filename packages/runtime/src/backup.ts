@@ -22,9 +22,10 @@ const TRAILER_MAX = 64 * 1024
  * cannot be part of a value, because JSON escapes CR and LF.
  */
 const FOREIGN_LINE_ENDS = /\r[\r\n]*|\n[\r\n]+/g
-/** A chunk of lines holds either accounts or pins. */
-const ACCOUNT_LINES = /^\{"(account|token|request)":/
 const BYTE_ORDER_MARK = /^\xef\xbb\xbf/
+
+/** Whether a chunk of lines holds accounts. It holds either those or pins. */
+export const isAccountText = (text: string): boolean => /^\{"(account|token|request)":/.test(text)
 
 /**
  * Passes the lines of a backup through, one pin per line, and then appends the trailer: a last line with the backup's
@@ -39,7 +40,7 @@ export async function* withTrailer(
   let format: BackupTrailer['format'] = BACKUP_FORMAT
   for await (const text of lines) {
     hash.update(text)
-    if (ACCOUNT_LINES.test(text)) format = BACKUP_FORMAT_WITH_ACCOUNTS
+    if (isAccountText(text)) format = BACKUP_FORMAT_WITH_ACCOUNTS
     else for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) pins++
     yield text
   }

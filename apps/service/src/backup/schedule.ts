@@ -1,4 +1,3 @@
-import { createReadStream } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { diskSpaceOf } from '@cluster/core'
@@ -24,6 +23,7 @@ import { isInterim, lastTimeIn, listBackups, nameOf, newestGoodBackup, timeOf } 
 import { LostBackups } from './loss.ts'
 import type { BackupSettings } from './section.ts'
 import { errorFileIn } from './status.ts'
+import { withoutSecrets } from './without-secrets.ts'
 
 export interface BackupDeps {
   readonly cluster: Required<Pick<ClusterApi, 'backup' | 'add'>>
@@ -177,7 +177,7 @@ async function requireSpace(folder: string, bytes: number): Promise<void> {
   throw new ClusterError('DISK_FAILED', { file: folder, why })
 }
 
-/** Pins a backup file in the cluster. The pin expires at the time when backup rotation is due to delete the file. */
+/** Pins a backup file in the cluster, without S3 keys. The pin expires when backup rotation is due to delete the file. */
 async function pinFile(
   { cluster, clock }: BackupDeps,
   { intervalMs, keep }: BackupSettings,
@@ -188,7 +188,7 @@ async function pinFile(
   const expireAt = nanosOf(Math.ceil(clock.now() + keep * intervalMs))
   // The mark keeps the file, which has the CIDs of all pins, away from nodes that serve strangers.
   const options = addOptionsOf({ name, expireAt, cidVersion: 1, metadata: { [PinKey.savedFrom]: PINSET_BACKUP } })
-  const sources = addSourcesOf({ path: name, content: createReadStream(file) })
+  const sources = addSourcesOf({ path: name, content: withoutSecrets(file) })
   let root: CidText | undefined
   for await (const { cid } of cluster.add(sources, options, { signal })) root = cid ?? root
   if (root === undefined) throw new ClusterError('INTERNAL', { why: `adding ${file} to IPFS returned no CID` })
