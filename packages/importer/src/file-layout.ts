@@ -50,14 +50,34 @@ const parentOf = (make: NodeMaker, children: readonly Node[], metadata?: Uint8Ar
     metadata,
   )
 
+export interface Leaves {
+  hasMore(): Promise<boolean>
+  take(): Promise<Node>
+}
+
+/** Builds the levels of a balanced DAG above `first` and the leaves that follow it. */
+export async function balancedAbove(
+  first: Node,
+  leaves: Leaves,
+  make: NodeMaker,
+  { maxFileLinks = LINKS_MAX, metadata }: { maxFileLinks?: number; metadata?: Uint8Array | undefined } = {},
+): Promise<Node> {
+  const fill = async (depth: number, children: Node[], ifLast?: Uint8Array): Promise<Node> => {
+    while (children.length < maxFileLinks && (await leaves.hasMore()))
+      children.push(depth === 1 ? await leaves.take() : await fill(depth - 1, []))
+    return parentOf(make, children, ifLast && !(await leaves.hasMore()) ? ifLast : undefined)
+  }
+  let root = first
+  for (let depth = 1; await leaves.hasMore(); depth++) root = await fill(depth, [root], metadata)
+  return root
+}
+
 /** The balanced DAG layout, which puts all leaves at the same depth. A file of one chunk is a single leaf. */
 export const balanced: Layout = async (source, make, { rawLeaves, maxFileLinks = LINKS_MAX }, metadata) => {
   await using chunks = new Chunks(source)
-  const leaf = async () => leafOf(make, rawLeaves, 'file', await chunks.take())
-  const fill = async (depth: number, children: Node[], ifLast?: Uint8Array): Promise<Node> => {
-    while (children.length < maxFileLinks && (await chunks.hasMore()))
-      children.push(depth === 1 ? await leaf() : await fill(depth - 1, []))
-    return parentOf(make, children, ifLast && !(await chunks.hasMore()) ? ifLast : undefined)
+  const leaves: Leaves = {
+    hasMore: () => chunks.hasMore(),
+    take: async () => leafOf(make, rawLeaves, 'file', await chunks.take()),
   }
   let first = await chunks.take()
   if (metadata && (!rawLeaves || first.length === 0)) {
@@ -65,11 +85,11 @@ export const balanced: Layout = async (source, make, { rawLeaves, maxFileLinks =
     first = Buffer.from(first)
     if (!(await chunks.hasMore())) return make.unixFs({ type: 'file', data: first }, [], metadata)
   }
-  let root = await leafOf(make, rawLeaves, 'file', first)
+  const leaf = await leafOf(make, rawLeaves, 'file', first)
   // A raw leaf gets a parent for its metadata, so that a new time does not store the bytes again.
-  if (metadata && !(await chunks.hasMore())) return parentOf(make, [root], metadata)
-  for (let depth = 1; await chunks.hasMore(); depth++) root = await fill(depth, [root], metadata)
-  return root
+  if (metadata && !(await chunks.hasMore())) return parentOf(make, [leaf], metadata)
+  // The `await` is needed because `chunks` is disposed when this function returns.
+  return await balancedAbove(leaf, leaves, make, { maxFileLinks, metadata })
 }
 
 /**
