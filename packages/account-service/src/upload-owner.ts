@@ -12,6 +12,8 @@ export interface UploadOwner {
   readonly bytesMax: number
   /** Set if a refusal is likely. All results then wait for the commit, so that the refusal can have an HTTP status. */
   readonly isAtLimit?: boolean
+  /** Set if a client takes the mere existence of the pin for success. It is then made only once its copies exist. */
+  readonly needsCopiesFirst?: boolean
   /** Throws if DAGs of this size are too large. */
   assertFits(bytes: number): void
   /** Called before each block is stored. Throws to stop the upload. */

@@ -15,6 +15,7 @@ import type { AddDeps } from './deps.ts'
 import type { Job } from './job.ts'
 
 const FULL = 'it is full'
+const NOT_PINNED = 'the upload was not pinned'
 /** An account sees the cluster as one peer. */
 const ACCOUNT_FIX = 'keep the original, and ask an administrator to check the peers'
 
@@ -27,7 +28,17 @@ const causesOf = ({ failures }: Receipt): Causes =>
 /** Call this before the commit, with the peers that have the content or can fetch it. Throws if they are too few. */
 export function assertMinimum(job: Job, minimum: number, peers: readonly PeerId[], receipt: Receipt): void {
   if (!job.deps.holdings.verdicts.byCopies(minimum, peers).isStored)
-    throw missedMinimum(job, minimum, peers, causesOf(receipt), 'the upload was not pinned')
+    throw missedMinimum(job, minimum, peers, causesOf(receipt), NOT_PINNED)
+}
+
+/** Call this before the commit. Throws unless the peers that have taken the upload are enough by themselves. */
+export function assertReceived(job: Job, pin: Omit<Pin, 'cid'>, receipt: Receipt): void {
+  const { holdings, capacity } = job.deps
+  const minimum = pin.replicationFactorMin
+  if (holdings.verdicts.byCopies(minimum, receipt.receivers).isStored) return
+  const causes = causesOf(receipt)
+  for (const peer of holdings.verdicts.expectedPeers(pin)) if (capacity.isFull(peer)) causes.set(peer, FULL)
+  throw missedMinimum(job, minimum, receipt.receivers, causes, NOT_PINNED)
 }
 
 export interface Committed {
@@ -114,7 +125,9 @@ async function awaitProtected(job: Job, { pin, receipt: { receivers } }: Committ
 function missedMinimum(job: Job, minimum: number, holders: readonly PeerId[], causes: Causes, outcome: string) {
   const { confirmed } = job.deps.holdings.verdicts.byCopies(minimum, holders)
   const then = 'Then repeat the upload, or repeat it with a lower minimum replication factor'
-  const why = `${outcome}: it has only ${confirmed} of ${minimum} required copies${explain(job, holders, causes, then)}`
+  // Factor -1 can only miss its second copy.
+  const required = minimum > 0 ? minimum : 2
+  const why = `${outcome}: it has only ${confirmed} of ${required} required copies${explain(job, holders, causes, then)}`
   return new ClusterError([...causes.values()].includes(FULL) ? 'PEER_FULL' : 'IPFS_FAILED', { why })
 }
 

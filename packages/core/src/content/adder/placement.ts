@@ -1,7 +1,7 @@
 import { type AbortOptions, type AddOptions, type PeerId, type Pin, type PinOptions, pinOf } from '@cluster/interface'
 import { assertWritable, livePeers } from '@cluster/peer-kit'
 import type { Receipt, Vacancies } from '@cluster/replica'
-import { assertMinimum } from './copies.ts'
+import { assertMinimum, assertReceived } from './copies.ts'
 import type { AddDeps } from './deps.ts'
 import type { Job } from './job.ts'
 
@@ -26,7 +26,10 @@ export interface Destinations {
 export async function placementOf(
   deps: AddDeps,
   addOptions: AddOptions,
-  options: { readonly preferred?: readonly PeerId[] } & AbortOptions,
+  {
+    needsCopiesFirst,
+    ...options
+  }: { readonly preferred?: readonly PeerId[]; readonly needsCopiesFirst?: boolean | undefined } & AbortOptions,
 ): Promise<Destinations> {
   assertWritable(deps)
   deps.capacity.assertStateRoom()
@@ -34,7 +37,8 @@ export async function placementOf(
   const { cid: _, ...pin } = deps.pins.withFactors(pinOf('', pinOptionsOf(addOptions)))
   const everywhere = pin.replicationFactorMin < 0
   const size = addOptions.sizeHint
-  const chosen = everywhere ? eligiblePeers(deps) : await placement.allocate(pin, [], { ...options, size })
+  const eligible = needsCopiesFirst ? enoughPeers : eligiblePeers
+  const chosen = everywhere ? eligible(deps) : await placement.allocate(pin, [], { ...options, size })
   // A drain would never end if uploads kept being allocated to the draining peer.
   const isLocal = addOptions.local && (everywhere || !deps.adminStates.has('drain', self))
   // With the `local` option, the blocks are stored only on this peer, so the pin must be allocated to this peer. If the
@@ -104,6 +108,7 @@ export async function allocatedAsStored(
   planned: Destinations,
   { receipt, chosen }: { readonly receipt: Receipt; readonly chosen: readonly PeerId[] },
 ): Promise<Destinations> {
+  if (job.owner?.needsCopiesFirst) assertReceived(job, planned.pin, receipt)
   if (!planned.areReplaceable) return planned
   const { receivers } = receipt
   const minimum = planned.pin.replicationFactorMin
@@ -120,6 +125,15 @@ function eligiblePeers(deps: AddDeps): readonly PeerId[] {
   const able = staying.filter((peer) => deps.placement.isUp(peer) && !deps.capacity.isFull(peer))
   // If there is none, each refuses the first block with its own reason, unless it has recovered since its last ping.
   return able.length > 0 ? able : staying
+}
+
+/** If the eligible peers are too few, the connected ones are tried too: they may have returned since their last ping. */
+function enoughPeers(deps: AddDeps): readonly PeerId[] {
+  const eligible = eligiblePeers(deps)
+  if (deps.holdings.verdicts.byCopies(-1, eligible).isStored) return eligible
+  const mayStore = (peer: PeerId) =>
+    deps.isConnected(peer) && !deps.adminStates.has('leave', peer) && !deps.capacity.isFull(peer)
+  return [...new Set([...eligible, ...deps.peerSet.storagePeers().filter(mayStore)])]
 }
 
 /** The pin options for an add. The pin is always recursive, and never an update. */

@@ -43,7 +43,8 @@ export class Upload implements Sink {
 
   /** Throws if the content cannot be allocated, before any of it is read. */
   static async open(job: Job): Promise<Upload> {
-    return new Upload(job, await placementOf(job.deps, job.addOptions, { signal: job.signal }))
+    const { deps, addOptions, owner, signal } = job
+    return new Upload(job, await placementOf(deps, addOptions, { signal, needsCopiesFirst: owner?.needsCopiesFirst }))
   }
 
   private constructor(job: Job, placement: Destinations) {
