@@ -19,7 +19,8 @@ import type { AdminUpload } from './upload-owner.ts'
 import { RequestFeed } from './view/events.ts'
 import { AccountRequests } from './view/requests.ts'
 import { addWithToken } from './view/token-upload.ts'
-import { adminUpload, type RunningBytes } from './view/uploads.ts'
+import type { RunningBytes } from './view/upload-limit.ts'
+import { adminUpload } from './view/uploads.ts'
 import { accountView } from './view/view.ts'
 
 const VIEWS_MAX = 10_000

@@ -13,7 +13,8 @@ import type { AccountDeps } from '../deps.ts'
 import { freshId, type Put } from '../plan.ts'
 import type { UploadOwner } from '../upload-owner.ts'
 import { AccountRequests } from './requests.ts'
-import { promptSources, type RunningBytes, upload } from './uploads.ts'
+import type { RunningBytes } from './upload-limit.ts'
+import { promptSources, upload } from './uploads.ts'
 
 const ENTRIES_MAX = 1_000
 /** What the nodes of the DAG may add to the files. With tiny chunks or long names, they would be many times larger. */

@@ -6,26 +6,66 @@ import type { UploadOwner } from '../upload-owner.ts'
 /** For an account with more requests, its total usage stands in for the size of the largest. */
 const SCANNED_MAX = 1_000
 
+/** For each account, the bytes of its running uploads through this peer. They share what is left of its quota. */
+export type RunningBytes = Map<string, number>
+
+/** Counts the blocks of one upload against the quota, until the state machine does. */
+export interface Meter extends Disposable {
+  readonly limit: Pick<UploadOwner, 'bytesMax' | 'assertFits' | 'isAtLimit' | 'onBlock'>
+  /** What the upload has sent so far. */
+  readonly bytes: number
+  /** Call this right before a request of this size is committed. */
+  handOver(size: number): void
+}
+
 interface Context {
-  /** What the account's other running uploads have sent. */
-  othersBytes(): number
   /** The versions of a named pin that the upload will take the place of. */
   readonly displaced: readonly StoredRequest[]
   /** The versions whose blocks the upload can use without a charge. Only the commit knows how many it does use. */
   readonly bases: readonly StoredRequest[]
 }
 
+/** Throws QUOTA_EXCEEDED if no upload can succeed. */
+export async function openMeter(
+  store: AccountStore,
+  running: RunningBytes,
+  name: string,
+  context: Context,
+  options: AbortOptions,
+): Promise<Meter> {
+  let own = 0
+  const count = (bytes: number): void => {
+    const total = (running.get(name) ?? 0) + bytes
+    own += bytes
+    if (total === 0) running.delete(name)
+    else running.set(name, total)
+  }
+  const othersBytes = () => (running.get(name) ?? 0) - own
+  const limit = await uploadLimit(store, name, { ...context, othersBytes }, options)
+  const onBlock = ({ length }: Uint8Array) => {
+    count(length)
+    limit.assertFits(own)
+  }
+  return {
+    limit: { ...limit, onBlock },
+    get bytes() {
+      return own
+    },
+    handOver: (size) => count(-Math.min(own, size)),
+    [Symbol.dispose]: () => count(-own),
+  }
+}
+
 /**
  * Limits how much an upload may send.
  *
  * Repeating an upload costs no quota, but a repeat can only be recognized by its root, which comes last. So an upload
- * may exceed a quota while it is no larger than content that the account has, and the commit decides. Throws
- * QUOTA_EXCEEDED if no upload can succeed.
+ * may exceed a quota while it is no larger than content that the account has, and the commit decides.
  */
-export async function uploadLimit(
+async function uploadLimit(
   store: AccountStore,
   name: string,
-  { othersBytes, displaced, bases }: Context,
+  { othersBytes, displaced, bases }: Context & { othersBytes(): number },
   options: AbortOptions,
 ): Promise<Pick<UploadOwner, 'bytesMax' | 'assertFits' | 'isAtLimit'>> {
   const { quota } = store.account(name)

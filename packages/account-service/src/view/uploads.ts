@@ -18,12 +18,9 @@ import { checkedPin, recordOfPin, withoutPeers } from '../plan.ts'
 import type { AdminUpload, UploadOwner } from '../upload-owner.ts'
 import { assertMayLeaveOut } from './foreign-uploads.ts'
 import type { AccountRequests } from './requests.ts'
-import { uploadLimit } from './upload-limit.ts'
+import { openMeter, type RunningBytes } from './upload-limit.ts'
 import { type Sized, sizeOfVersion, withQuotaAdvice } from './version-size.ts'
 import { beginVersion } from './version-upload.ts'
-
-/** For each account, the bytes of its running uploads through this peer. They share what is left of its quota. */
-export type RunningBytes = Map<string, number>
 
 const REFUSED: readonly (readonly [keyof AddOptions, string])[] = [
   ['shard', 'shard'],
@@ -73,7 +70,7 @@ export const decodableOnly = (owner: UploadOwner, what: string): UploadOwner => 
   },
 })
 
-/** Runs an upload for an account. It stops as soon as its blocks exceed `uploadLimit`. */
+/** Runs an upload for an account. It stops as soon as its blocks exceed the quota. */
 export async function* upload(
   requests: AccountRequests,
   running: RunningBytes,
@@ -89,30 +86,21 @@ export async function* upload(
   const addOptions = version?.addOptions ?? given
   const wanted = recordOfPin(deps, name, '', checkedPin(deps, name, { ...addOptions, cid: '' }))
   const { replicationFactorMin, replicationFactorMax } = wanted
-  let own = 0
   /** The latest block, which is the root once the upload is complete. */
   let last: Uint8Array = new Uint8Array()
   using loan = new Loans()
-  const count = (bytes: number): void => {
-    const total = (running.get(name) ?? 0) + bytes
-    own += bytes
-    if (total === 0) running.delete(name)
-    else running.set(name, total)
-  }
-  const othersBytes = () => (running.get(name) ?? 0) - own
   const displaced = version?.displaced ?? outdatedByUpload(store.tables, wanted)
   const bases = version ? possibleBases(store.tables, name, given.name) : []
-  const limit = await uploadLimit(store, name, { othersBytes, displaced, bases }, options)
+  using meter = await openMeter(store, running, name, { displaced, bases }, options)
   const owner: UploadOwner = {
-    ...limit,
+    ...meter.limit,
     name,
     preferred: version?.preferred,
-    onBlock(block) {
+    onBlock(block, cid) {
       loan[Symbol.dispose]()
       loan.add(block)
       last = block
-      count(block.length)
-      limit.assertFits(own)
+      meter.limit.onBlock(block, cid)
     },
     assertMayLeaveOut: (root) => assertMayLeaveOut(requests, root, options),
     existing: (cid) => requests.metBy(cid, version && given.name),
@@ -120,11 +108,10 @@ export async function* upload(
       // A DAG that the client has built can link to blocks that it has not sent, so its size is only a lower bound.
       const known: Sized =
         size === undefined || isDeclared
-          ? { size: Math.max(own, size ?? sizeFromRoot(pin.cid, -1, last) ?? 0) }
+          ? { size: Math.max(meter.bytes, size ?? sizeFromRoot(pin.cid, -1, last) ?? 0) }
           : { size, isSizeFinal: true }
       const sized = version ? await sizeOfVersion(requests, { ...pin, name: given.name }, known, options) : known
-      // From here on, the state machine counts these bytes.
-      count(-Math.min(own, sized.size ?? 0))
+      meter.handOver(sized.size ?? 0)
       const pinned = await (version?.commit(pin, size, sized) ??
         requests.mergePlain(pin, { ...options, allocations: pin.allocations, isUpload: true }, sized))
       return { ...pinned, merged: pinned.merged && requests.shown(pinned.merged, pin) }
@@ -138,8 +125,6 @@ export async function* upload(
     if (sendsAll) deps.mustSendAll.delete(name)
   } catch (err) {
     withoutPeers(withQuotaAdvice(requests, given, err))
-  } finally {
-    count(-own)
   }
 }
 

@@ -25,7 +25,8 @@ import type { RequestFeed } from './events.ts'
 import { assertMayEnter } from './foreign-uploads.ts'
 import type { AccountRequests } from './requests.ts'
 import { accountSites } from './sites.ts'
-import { decodableOnly, prompt, promptSources, type RunningBytes, upload } from './uploads.ts'
+import type { RunningBytes } from './upload-limit.ts'
+import { decodableOnly, prompt, promptSources, upload } from './uploads.ts'
 
 const lacking = (scope: Scope | undefined) => scope && new ClusterError('SCOPE_MISSING', { scope })
 
