@@ -6,6 +6,7 @@ import type {
   AddedOutput,
   AddOptions,
   AddSource,
+  DagLink,
   Operations,
   PeerId,
   Pin,
@@ -30,6 +31,8 @@ export interface Claims {
 }
 
 export interface Placement {
+  /** Chooses the peers for content whose CID is not known yet. Throws NOT_ENOUGH_PEERS. */
+  allocate(pin: Pin, current: readonly PeerId[], options: AbortOptions): Promise<readonly PeerId[]>
   isUp(peer: PeerId): boolean
   bestCandidates(count: number): readonly PeerId[]
   holdersToKeep(pin: Pin, min: number): readonly PeerId[] | undefined
@@ -70,4 +73,6 @@ export interface Content extends Pick<Operations, 'missingBlocks' | 'fileAt' | '
   readonly add: Upload<AddSource>
   readonly addCar: Upload<Uint8Array>
   readonly addBlocks: Upload<UploadPart>
+  /** Adds the concatenation of files that the cluster has stored with CID version 1 and the default options. */
+  addJoined(files: readonly DagLink[], addOptions: AddOptions, options: UploadOptions): AsyncIterable<AddedOutput>
 }

@@ -58,7 +58,7 @@ export interface ListedObject {
 export interface StoredObject extends ListedObject, ObjectName, Digests {
   readonly headers: ObjectHeaders
   /** Set if a multipart upload has made the object: the size of each part, and the value of its checksum. */
-  readonly parts?: readonly (readonly [size: number, checksum?: string])[] | undefined
+  readonly parts?: readonly (readonly [size: number, checksum?: string | undefined])[] | undefined
 }
 
 export interface KeyQuery {

@@ -38,9 +38,13 @@ export const REQUEST: PinRequest = {
 
 const PAGE = { requests: [REQUEST], next: 'cursor', count: 2 }
 
+// The cast is safe: these tests read no bucket through a view.
+const NO_BUCKETS = {} as AccountView['buckets']
+
 export const viewOfFake = (fake: Partial<ClusterApi> & Pick<AccountView, 'requests'>): AccountView => ({
   ...withRefusals(fake),
   requests: fake.requests,
+  buckets: NO_BUCKETS,
 })
 
 /** Adds accounts that return non-empty data on every route, but are not enabled. */
@@ -87,6 +91,6 @@ export function withAccounts<Api extends Partial<ClusterApi>>(api: Api) {
     follow: one,
     remove: one,
   }
-  const view = { ...withRefusals(api), requests }
+  const view = { ...withRefusals(api), requests, buckets: NO_BUCKETS }
   return Object.assign(api, { accounts, viewOf: () => view, uploadViewOf: () => view })
 }

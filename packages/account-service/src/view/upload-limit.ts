@@ -1,4 +1,4 @@
-import { bytesFreedBy, type StoredRequest, scanRequests } from '@cluster/accounts'
+import { bytesFreedBy, type StoredRequest, scanRequestsAndEntries } from '@cluster/accounts'
 import { type AbortOptions, ClusterError } from '@cluster/interface'
 import type { AccountStore } from '../store.ts'
 import type { UploadOwner } from '../upload-owner.ts'
@@ -76,9 +76,9 @@ async function uploadLimit(
   const repeatMax = room < usage.bytes ? await largestSize(store, name, options) : 0
   const assertFits = (bytes: number) => {
     const { quota } = store.account(name)
-    const { pins, pinned, bytes: used } = store.tables.usage(name)
-    // The size of a request is certain only once it is pinned.
-    const isNew = pins === 0 || (pinned === pins && bytes > used)
+    const { pins, pinned, entries = 0, bytes: used } = store.tables.usage(name)
+    // The size of a request is certain only once it is pinned, and that of an entry from the start.
+    const isNew = pins === 0 || (pinned + entries === pins && bytes > used)
     if (quota.pins !== undefined && pins >= quota.pins && isNew && displaced.length === 0)
       throw new ClusterError('QUOTA_EXCEEDED', { quota: 'pins', limit: quota.pins, needed: pins + 1 })
     const running = othersBytes() + bytes
@@ -96,7 +96,7 @@ async function largestSize({ rows, tables }: AccountStore, name: string, options
   const { pins, bytes } = tables.usage(name)
   if (pins > SCANNED_MAX) return bytes
   let largest = 0
-  for await (const chunk of scanRequests(rows, name, options))
+  for await (const chunk of scanRequestsAndEntries(rows, name, options))
     for (const { size = 0 } of chunk) largest = Math.max(largest, size)
   return largest
 }

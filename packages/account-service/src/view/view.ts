@@ -19,6 +19,7 @@ import {
 import { missingScope, type Operation, withRefusals } from '@cluster/interface/api'
 import { parseCid } from '@cluster/interface/forms'
 import { catchUpIfNew, ipfsPathOf, pinOfRequest, resolveName } from '@cluster/peer-kit'
+import { accountBuckets } from '../buckets/buckets.ts'
 import { PEER_NAME, statusOfRequest, TRACKER_STATUSES } from '../shapes.ts'
 import { accountClaims } from './claims.ts'
 import type { RequestFeed } from './events.ts'
@@ -38,7 +39,7 @@ export function accountView(
   const handlers = accountHandlers(requests, feed, running)
   const refusalOf = ({ access }: Operation) =>
     lacking(access === 'admin' || access === 'open' ? 'admin' : missingScope(access, requests.scopes))
-  return { ...withRefusals(handlers, refusalOf), requests }
+  return { ...withRefusals(handlers, refusalOf), requests, buckets: accountBuckets(requests, running) }
 }
 
 function accountHandlers(requests: AccountRequests, feed: RequestFeed, running: RunningBytes): AccountHandlers {

@@ -12,7 +12,7 @@ import { defaultSettings } from '../../src/node/default-settings.ts'
 import type { PeerSettings } from '../../src/node/peer-adapters.ts'
 import { memoryStores } from '../../src/testing/index.ts'
 import { type ComposedPeer, composePeer } from '../support/compose.ts'
-import { jsonMetrics, PEERS } from '../support/world.ts'
+import { eachReceived, jsonMetrics, PEERS, received } from '../support/world.ts'
 
 const disks = (id: PeerId) => ({
   raft: new MemoryDisk(),
@@ -23,6 +23,12 @@ const disks = (id: PeerId) => ({
 })
 
 type Handler = (arg: unknown, context: unknown) => Promise<never> & AsyncIterable<never>
+
+interface PeersOptions {
+  readonly cluster?: Partial<PeerSettings['cluster']>
+  /** Runs before the peers start. */
+  prepare?(peers: Peers): void
+}
 
 /** Complete peers with real raft, in memory and in virtual time. Their stores survive a restart. */
 export class Peers {
@@ -36,12 +42,13 @@ export class Peers {
   readonly unknown = new Set<string>()
   /** The methods of all calls between peers so far. */
   readonly calls: string[] = []
-  readonly #network = new MemoryNetwork()
+  /** Carries raft's messages. */
+  readonly network = new MemoryNetwork()
   readonly #running = new Map<PeerId, ComposedPeer>()
   readonly #subscribers = new Map<PeerId, (data: Uint8Array, from: PeerId) => void>()
   readonly #settings: PeerSettings
 
-  private constructor(count: number, history: Partial<HistorySettings>) {
+  private constructor(count: number, history: Partial<HistorySettings>, cluster: PeersOptions['cluster']) {
     this.ids = PEERS.slice(0, count)
     this.disks = this.ids.map(disks)
     this.#settings = {
@@ -49,12 +56,17 @@ export class Peers {
       allocateBy: ['freespace'],
       disk: { metric_ttl: 30_000, metric_type: 'freespace', gc_when_full: true },
       raft: { ...defaultSettings.raft, trailingEntries: 0, snapshotThreshold: 1, snapshotIntervalMs: 10_000 },
-      cluster: { ...defaultSettings.cluster, history: { ...defaultHistorySettings, ...history } },
+      cluster: { ...defaultSettings.cluster, ...cluster, history: { ...defaultHistorySettings, ...history } },
     }
   }
 
-  static async start(count: number, history: Partial<HistorySettings> = {}): Promise<Peers> {
-    const peers = new Peers(count, history)
+  static async start(
+    count: number,
+    history: Partial<HistorySettings> = {},
+    options: PeersOptions = {},
+  ): Promise<Peers> {
+    const peers = new Peers(count, history, options.cluster)
+    options.prepare?.(peers)
     onTestFinished(async () => {
       await peers.run(Promise.all([...peers.#running.values()].map((peer) => peer.stop())))
     })
@@ -119,7 +131,7 @@ export class Peers {
       random: new SeededRandom(index + 1),
       logger: this.logger,
       raftStorage: new MemoryStorage(raft),
-      raftTransport: this.#network.transport(self),
+      raftTransport: this.network.transport(self),
       pubsub: {
         publish: async (_: string, data: Uint8Array) => {
           for (const [peer, receive] of this.#subscribers) if (peer !== self) receive(data, self)
@@ -154,9 +166,9 @@ export class Peers {
     }
     const context = ({ signal = new AbortController().signal }: AbortOptions = {}) => ({ from, signal })
     return {
-      call: async (peer, name, arg, options) => handler(peer, name)(arg, context(options)),
+      call: async (peer, name, arg, options) => handler(peer, name)(received(name, arg), context(options)),
       async *stream(peer, name, args, options) {
-        yield* handler(peer, name)(each(args), context(options))
+        yield* handler(peer, name)(eachReceived(name, args), context(options))
       },
       isOurs: () => true,
     }

@@ -296,12 +296,12 @@ export class World extends MemoryConsensus {
 }
 
 /** The handlers of these methods release their blocks, so they get a copy, as from a socket. */
-function received(name: keyof PeerMethods, arg: unknown): unknown {
+export function received(name: keyof PeerMethods, arg: unknown): unknown {
   if (name !== 'Upload.StoreAll' && name !== 'Upload.StoreBatch' && name !== 'IPFSConnector.BlockStream') return arg
   const codec: Codec<unknown> = peerMethods[name].arg
   return codec.decode(codec.encode(arg))
 }
 
-async function* eachReceived(name: keyof PeerMethods, args: AsyncIterable<unknown> | Iterable<unknown>) {
+export async function* eachReceived(name: keyof PeerMethods, args: AsyncIterable<unknown> | Iterable<unknown>) {
   for await (const arg of args) yield received(name, arg)
 }

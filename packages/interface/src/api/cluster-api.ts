@@ -1,6 +1,7 @@
 /** The interfaces that derive from the table of operations. */
 
 import type { AccessToken, Authenticator, RequestApi, Scope } from '../accounts.ts'
+import type { BucketApi } from '../buckets.ts'
 import type { GatewayInfo, GatewaySource } from '../gateway.ts'
 import type { PeerId } from '../pin.ts'
 import type { AbortOptions } from '../runtime.ts'
@@ -59,6 +60,7 @@ export interface ClusterApi extends Operations {
  */
 export interface AccountView extends Operations {
   readonly requests: RequestApi
+  readonly buckets: BucketApi
 }
 
 /** An open route ignores credentials, so it is never served by a view. */

@@ -1,6 +1,6 @@
 import { AccountService, type AccountServiceDeps } from '@cluster/account-service'
 import { claimHandlers, isPastForMajority, type PinsDeps, planAllocation } from '../../../claims/index.ts'
-import { add, addBlocks, addCar, dagAt, entriesAt, fileAt } from '../../../content/index.ts'
+import { add, addBlocks, addCar, addJoined, dagAt, entriesAt, fileAt } from '../../../content/index.ts'
 import { decodePing, RPC_PROTOCOL } from '../../../membership/peers/index.ts'
 import { conditionAskedBy } from '../../../status/index.ts'
 import type { ContentParts } from './content.ts'
@@ -46,6 +46,7 @@ export function wireAccounts(inputs: ServiceInputs, services: Services): Account
       add: (...args) => add(addDeps, ...args),
       addCar: (...args) => addCar(addDeps, ...args),
       addBlocks: (...args) => addBlocks(addDeps, ...args),
+      addJoined: (...args) => addJoined(addDeps, ...args),
       missingBlocks: (...args) => sender.missingBlocks(...args),
       fileAt: (...args) => fileAt(filesDeps, ...args),
       dagAt: (...args) => dagAt(filesDeps, ...args),
