@@ -118,6 +118,8 @@ const command = z.discriminatedUnion('type', [
         source: z.object({ bucket: bucketName, key: objectKey }).optional(),
       })
       .optional(),
+    /** The peers have stored the content of this entry, so it is `pinned` without a report. */
+    isStored: z.boolean().optional(),
     /** A restored object takes its key even from a newer one. */
     displaces: z.boolean().optional(),
     /** Peers to allocate, in addition to those of an existing pin. */

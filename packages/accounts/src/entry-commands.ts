@@ -79,7 +79,7 @@ const uploadOf = (tables: Tables, account: string, place: Place): Maybe =>
 /** Of the options of a pin, an entry has only the replication. So no mark can publish it, or let IPFS search for it. */
 function requestToWrite(
   tx: Transaction,
-  { request, how, displaces, ignoresQuota }: Put,
+  { request, how, displaces, isStored, ignoresQuota }: Put,
   { before, occupant, upload }: { readonly before: Maybe; readonly occupant: Maybe; readonly upload: Maybe },
 ): StoredRequest {
   const { difference, keep, ...wanted } = request
@@ -96,9 +96,8 @@ function requestToWrite(
     expiresAt: kind === 'upload' ? wanted.expiresAt : kind === 'part' ? upload?.expiresAt : undefined,
     isSizeFinal: true,
   }
-  const written: StoredRequest = hasContent(asked)
-    ? withProgress(tx, asked, before, occupant?.id ?? before?.replaces)
-    : { ...asked, status: 'pinned' }
+  const held = hasContent(asked) ? withProgress(tx, asked, before, occupant?.id ?? before?.replaces) : undefined
+  const written: StoredRequest = { ...(held ?? asked), status: held === undefined || isStored ? 'pinned' : held.status }
   return ignoresQuota ? { ...written, isRestored: true } : written
 }
 

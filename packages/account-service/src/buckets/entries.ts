@@ -123,7 +123,10 @@ export class Entries {
     const request = { ...recordOfPin(deps, this.account, freshId(deps), pin), size, entry }
     const { allocations } = pin
     const { operation } = asOperation(deps, 'pin', options)
-    await deps.store.commit({ type: 'put', how: 'create', request, allocations, condition, operation }, options)
+    await deps.store.commit(
+      { type: 'put', how: 'create', request, allocations, condition, operation, isStored: true },
+      options,
+    )
     if (entry.kind === 'object') logPinned(deps, loggedPin(request), options)
     return request
   }
