@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import { domainToASCII } from 'node:url'
 import type { GatewayInfo } from '@cluster/interface'
-import { httpApiSection, httpTimes, listenAddresses } from '@cluster/rest-api/config'
+import { domainList, httpApiSection, httpTimes, listenAddresses } from '@cluster/rest-api/config'
 import * as z from 'zod'
 
 const times = httpTimes('2m0s')
@@ -9,11 +9,6 @@ const times = httpTimes('2m0s')
 const isOrigin = (text: string): boolean => {
   const url = URL.parse(text)
   return url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`
-}
-
-const isDomain = (text: string): boolean => {
-  const name = domainToASCII(text)
-  return !/[/\\?#]/.test(text) && /^[\w-]+(\.[\w-]+)*$/.test(name) && isIP(name) === 0
 }
 
 /** The `gateway` section of service.json. Durations are Go duration strings in the file, and milliseconds once parsed. */
@@ -41,8 +36,7 @@ export const gatewaySection = z.strictObject({
       'The URL at which browsers reach the gateway, for the links that the dashboard and `publish` show. ' +
         'If empty, links use `localhost` and the listen port.',
     ),
-  domains: z
-    .array(z.string().refine(isDomain, { error: 'must be a domain without a scheme or a port, such as example.net' }))
+  domains: domainList
     .prefault(['localhost'])
     .describe(
       'Domains whose subdomains the gateway serves: `CID.ipfs.DOMAIN`, and `SITE.DOMAIN` for published sites. ' +

@@ -1,10 +1,16 @@
-// What `@cluster/gateway` shares with the REST API: the HTTP server, content negotiation, ranges and streaming.
+// What the gateway and S3 share with the REST API: the HTTP server, content negotiation, ranges and streaming.
 export { CONTENT_TYPES } from './contract/content-types.ts'
+export { BodyChunks } from './http/body-chunks.ts'
+export { sharedCatchUp } from './http/catch-up.ts'
 export { httpSettingsOf } from './http/config.ts'
+export { type ApiServer, configurable } from './http/configurable.ts'
+export { createCors } from './http/cors.ts'
 export { errorStatus } from './http/error-status.ts'
 export { createFastifyHandler } from './http/fastify-handler.ts'
 export { createHttpService } from './http/http-service.ts'
+export { loggerOf } from './http/plugin-options.ts'
 export { decodePercent, parseQuery } from './http/query.ts'
+export { setRequestInfo } from './http/request-info.ts'
 export { yieldFairly } from './http/request-scheduler.ts'
 export { streamOf } from './rest/chunk-stream.ts'
 export { acceptedFormats, carDownload, carOptionsOf, rawDownload, tarDownload } from './rest/content-request.ts'

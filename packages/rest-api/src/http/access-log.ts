@@ -44,11 +44,13 @@ const commonLine = (r: Finished, now: number): string =>
 
 /** No route takes a token in its URL, but a user may put it there by mistake. */
 const ACCESS_TOKEN = new RegExp(`${TOKEN_PREFIX}[\\w-]+`, 'g')
+/** Whoever has a presigned URL of S3 can repeat its request. */
+const SIGNATURE = /(?<=[?&](?:X-Amz-)?Signature=)[^&]+/g
 
 const watcher =
   (clock: Clock, finished: (request: Finished) => void) =>
   (req: IncomingMessage, res: ServerResponse): void => {
-    const url = (req.url ?? '').replace(ACCESS_TOKEN, `${TOKEN_PREFIX}REDACTED`)
+    const url = (req.url ?? '').replace(ACCESS_TOKEN, `${TOKEN_PREFIX}REDACTED`).replace(SIGNATURE, 'REDACTED')
     const host = req.socket.remoteAddress ?? '@'
     const startedAt = clock.monotonic()
     res.once('close', () =>

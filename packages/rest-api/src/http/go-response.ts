@@ -8,6 +8,8 @@ const cache = new Map<string, string>()
 
 /** Converts `content-type` to `Content-Type`. */
 const canonical = (name: string): string => {
+  // S3 clients take the keys of an object's metadata from these names, in the case that they arrive in.
+  if (name.startsWith('x-amz-')) return name
   const known = cache.get(name)
   if (known !== undefined) return known
   const written = name.toLowerCase().replace(/(^|-)[a-z]/g, (start) => start.toUpperCase())

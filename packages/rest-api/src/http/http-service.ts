@@ -36,6 +36,8 @@ export interface HttpServiceSettings {
   readonly isSelfLimited?: boolean
   /** Whether only this user and root may connect to its Unix sockets, whatever the umask is. */
   readonly isOwnerOnly?: boolean
+  /** Set if the handler answers `Expect: 100-continue`. Otherwise Node does, before the handler can refuse. */
+  readonly defersContinue?: boolean
 }
 
 export interface RequestHandler {
@@ -163,12 +165,17 @@ export const createHttpService = (
         await accessLog.close()
       }
       const listener = listenerOf(handler, accessLog)
-      attachServer = createUnboundServer(limits, undefined, listener)
+      const serverWith = (certificate: TlsMaterial | undefined) => {
+        const server = createUnboundServer(limits, certificate, listener)
+        return settings.defersContinue
+          ? server.on('checkContinue', (req, res) => server.emit('request', req, res))
+          : server
+      }
+      attachServer = serverWith(undefined)
       try {
         for (const address of settings.addresses) {
-          const server = createUnboundServer(limits, tls, listener)
           listeners.push(
-            await listen(server, address, {
+            await listen(serverWith(tls), address, {
               tls: tls !== undefined,
               key: `${section}.${listenKey}`,
               what,

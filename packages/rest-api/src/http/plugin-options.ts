@@ -39,7 +39,7 @@ export interface ApiOptions {
 }
 
 /** Adapts fastify's logger, which takes the fields before the message. */
-const loggerOf = (logger: FastifyBaseLogger): Logger => ({
+export const loggerOf = (logger: FastifyBaseLogger): Logger => ({
   child: () => loggerOf(logger),
   debugEnabled: () => logger.level === 'debug' || logger.level === 'trace',
   debug: (text, fields) => logger.debug(fields, text),
