@@ -1,0 +1,207 @@
+import { hash } from 'node:crypto'
+import { once } from 'node:events'
+import { Readable } from 'node:stream'
+import { DeleteObjectsCommand, GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3'
+import { getSignedUrl } from '@aws-sdk/s3-request-presigner'
+import { CHECKSUM_ALGORITHMS, ClusterError } from '@cluster/interface'
+import { VirtualClock } from '@cluster/testkit'
+import { expect, it } from 'vitest'
+import { toHeaderBytes } from '../src/request.ts'
+import { CID, startEndpoint } from './support.ts'
+
+const Bucket = 'photos'
+
+it('the SDK on its defaults writes, lists, reads and deletes odd keys', async () => {
+  const { client, objects } = await startEndpoint()
+  const keys = ['a//b', '../x', './', '+ %2F', 'end ', 'cr\r\nlf', '<&>"\'', '007', 'é😀', '/?#']
+  for (const Key of keys)
+    await client.send(new PutObjectCommand({ Bucket, Key, Body: Key, Metadata: { cid: 'x', a: 'b' } }))
+  const { Contents = [] } = await client.send(new ListObjectsV2Command({ Bucket }))
+  expect(Contents.map(({ Key }) => Key)).toEqual(keys)
+  for (const Key of keys) {
+    const { Body, Metadata, ETag } = await client.send(new GetObjectCommand({ Bucket, Key }))
+    expect([await Body?.transformToString(), Metadata, ETag]).toEqual([
+      Key,
+      { a: 'b', cid: CID },
+      `"${hash('md5', Key)}"`,
+    ])
+  }
+  expect(objects.get('007')?.by).toEqual({ user: 'alice:key', address: '127.0.0.1' })
+  await client.send(new DeleteObjectsCommand({ Bucket, Delete: { Objects: keys.map((Key) => ({ Key })) } }))
+  expect(objects.size).toBe(0)
+})
+
+it.each(CHECKSUM_ALGORITHMS)('a stream with a trailing %s comes back with that checksum', async (ChecksumAlgorithm) => {
+  const { client } = await startEndpoint()
+  const pieces = [1, 2, 3].map((fill) => Buffer.alloc(70_001, fill))
+  const name = { Bucket, Key: 'stream' }
+  await client.send(
+    new PutObjectCommand({ ...name, Body: Readable.from(pieces), ContentLength: 210_003, ChecksumAlgorithm }),
+  )
+  const got = await client.send(new GetObjectCommand(name))
+  expect(got[`Checksum${ChecksumAlgorithm}`]).toBeDefined()
+  expect(got.ContentEncoding).toBeUndefined()
+  expect(Buffer.concat(pieces).equals((await got.Body?.transformToByteArray()) ?? new Uint8Array())).toBe(true)
+})
+
+it('presigned URLs write and read, and a stored page is sandboxed', async () => {
+  const { client } = await startEndpoint()
+  const name = { Bucket, Key: 'a page.html' }
+  const put = await getSignedUrl(client, new PutObjectCommand({ ...name, Metadata: { by: 'Zoë' } }))
+  expect((await fetch(put, { method: 'PUT', body: '<script>', headers: { 'content-type': 'text/html' } })).status).toBe(
+    200,
+  )
+  const disposition = 'inline; filename="é😀"'
+  const page = await fetch(
+    await getSignedUrl(client, new GetObjectCommand({ ...name, ResponseContentDisposition: disposition })),
+  )
+  expect(await page.text()).toBe('<script>')
+  expect(Object.fromEntries(page.headers)).toMatchObject({
+    'content-type': 'text/html',
+    'content-disposition': toHeaderBytes(disposition),
+    'content-security-policy': 'sandbox',
+    'x-content-type-options': 'nosniff',
+    'x-amz-meta-by': toHeaderBytes('Zoë'),
+  })
+})
+
+it.each([
+  ['bytes=2-4', 206, '234'],
+  ['bytes=8-99', 206, '89'],
+  ['bytes=-3', 206, '789'],
+  ['bytes=-99', 206, '0123456789'],
+  ['bytes=0-1,5-6', 200, '0123456789'],
+  ['bytes=10-', 416, expect.stringContaining('InvalidRange')],
+])('the range %s gets status %i', async (range, status, text) => {
+  const { send } = await startEndpoint()
+  await send('PUT', '/photos/a', { body: '0123456789' })
+  expect(await send('GET', '/photos/a', { headers: { range } })).toMatchObject({ status, text })
+})
+
+const chunked = {
+  'x-amz-content-sha256': 'STREAMING-UNSIGNED-PAYLOAD-TRAILER',
+  'x-amz-trailer': 'x-amz-checksum-crc32',
+  'x-amz-decoded-content-length': '9',
+}
+const chunks = (data: string, trailer = 'x-amz-checksum-crc32:y/Q5Jg==') =>
+  `${data.length}\r\n${data}\r\n0\r\n${trailer}\r\n\r\n`
+
+it.each([
+  [undefined, chunked, chunks('123456789')],
+  ['BadDigest', chunked, chunks('123456780')],
+  ['IncompleteBody', chunked, chunks('12345678')],
+  ['IncompleteBody', { ...chunked, 'x-amz-decoded-content-length': '8' }, chunks('123456789')],
+  ['IncompleteBody', chunked, '9\r\n123456789\r\n'],
+  ['MalformedTrailerError', chunked, chunks('123456789', '')],
+  ['InvalidRequest', { ...chunked, 'x-amz-content-sha256': 'UNSIGNED-PAYLOAD' }, chunks('123456789')],
+  ['XAmzContentSHA256Mismatch', { 'x-amz-content-sha256': hash('sha256', 'a') }, 'b'],
+  [
+    'XAmzContentSHA256Mismatch',
+    { 'x-amz-content-sha256': hash('sha256', 'a'), 'x-amz-checksum-sha256': hash('sha256', 'b', 'base64') },
+    'b',
+  ],
+  ['BadDigest', { 'content-md5': hash('md5', 'a', 'base64') }, 'b'],
+  ['InvalidDigest', { 'content-md5': 'short' }, 'b'],
+  ['BadDigest', { 'x-amz-checksum-sha1': hash('sha1', 'a', 'base64') }, 'b'],
+])('a body is stored only if it is what its headers claim: %s (%#)', async (code, headers, body) => {
+  const { send, objects } = await startEndpoint()
+  expect((await send('PUT', '/photos/a', { headers, body })).code).toBe(code)
+  expect(objects.get('a')?.bytes.toString()).toBe(code === undefined ? '123456789' : undefined)
+})
+
+/** Starts an upload of 10 bytes, and returns once the cluster is reading it. */
+async function halfUpload({ open, buckets }: Awaited<ReturnType<typeof startEndpoint>>) {
+  const outcome = Promise.withResolvers<unknown>()
+  const started = Promise.withResolvers<void>()
+  buckets.put = async (_name, body) => {
+    try {
+      for await (const _ of body.chunks) started.resolve()
+      throw new Error('the body has ended')
+    } catch (err) {
+      outcome.resolve(err)
+      throw err
+    }
+  }
+  const { req, response } = await open('PUT', '/photos/a', { headers: { 'content-length': '10' } })
+  req.write('01234')
+  await started.promise
+  return { req, response, failure: outcome.promise }
+}
+
+it('an upload fails if its client disconnects', async () => {
+  const { req, response, failure } = await halfUpload(await startEndpoint())
+  req.destroy()
+  await expect(response).rejects.toThrow()
+  expect(String(await failure)).toMatch(/disconnected|aborted/)
+})
+
+it('an upload fails if its client stops sending', async () => {
+  const clock = new VirtualClock()
+  const { response } = await halfUpload(await startEndpoint(clock))
+  await clock.advance(40_000)
+  expect((await response).text).toContain('RequestTimeout')
+})
+
+it('the revocation of a key ends its upload', async () => {
+  const endpoint = await startEndpoint()
+  const { req, response } = await halfUpload(endpoint)
+  endpoint.revoke()
+  expect(await response).toMatchObject({ status: 403, text: expect.stringContaining('was revoked') })
+  req.destroy()
+})
+
+it('the revocation of a key ends its download', async () => {
+  const { send, open, buckets, revoke } = await startEndpoint()
+  await send('PUT', '/photos/a', { body: '0123456789' })
+  buckets.read = async function* () {
+    yield Buffer.from('01234')
+    await new Promise(() => {})
+  }
+  const { req, response } = await open('GET', '/photos/a')
+  await once(req.end(), 'response')
+  revoke()
+  await expect(response).rejects.toThrow('aborted')
+})
+
+it('100 Continue is sent only for an upload that the cluster starts to read', async () => {
+  const { open, revoke } = await startEndpoint()
+  const upload = async () => {
+    const { req, response } = await open('PUT', '/photos/a', {
+      headers: { expect: '100-continue', 'content-length': '1' },
+    })
+    req.on('continue', () => req.end('a'))
+    return [(await response).status, req.writableEnded]
+  }
+  expect(await upload()).toEqual([200, true])
+  revoke()
+  expect(await upload()).toEqual([403, false])
+})
+
+it('a key that was just created on another peer works', async () => {
+  const { send, key, accounts } = await startEndpoint()
+  key.problem = 'unknown'
+  expect((await send('GET', '/photos')).code).toBe('InvalidAccessKeyId')
+  accounts.catchUp = async () => {
+    key.problem = undefined
+  }
+  expect((await send('GET', '/photos')).status).toBe(200)
+})
+
+it("a request over its account's rate is told when to retry", async () => {
+  const { send, accounts } = await startEndpoint()
+  accounts.admit = () => Promise.reject(new ClusterError('RATE_LIMITED', { limit: 1, retryAfterMs: 1_500 }))
+  expect(await send('GET', '/photos')).toMatchObject({ status: 503, code: 'SlowDown', headers: { 'retry-after': '2' } })
+})
+
+it('a slow completion keeps its connection alive, and reports a late failure in its body', async () => {
+  const clock = new VirtualClock()
+  const { send, buckets } = await startEndpoint(clock)
+  buckets.completeUpload = async () => {
+    await clock.advance(45_000)
+    throw new ClusterError('UNKNOWN_OUTCOME', {})
+  }
+  const body =
+    '<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>00</ETag></Part></CompleteMultipartUpload>'
+  const { status, text } = await send('POST', '/photos/a', { query: { uploadId: '1' }, body })
+  expect([status, text]).toEqual([200, expect.stringMatching(/^<\?xml .*\?>\n <Error><Code>ServiceUnavailable</)])
+})
