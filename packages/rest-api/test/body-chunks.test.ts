@@ -1,4 +1,5 @@
 import { PassThrough } from 'node:stream'
+import { finished } from 'node:stream/promises'
 import { expect, test } from 'vitest'
 import { BodyChunks } from '../src/http/body-chunks.ts'
 
@@ -60,4 +61,12 @@ test('drains the rest after discard', async () => {
   stream.end(Buffer.alloc(4 * MIB))
   await ended
   expect((await chunks.next()).done).toBe(true)
+})
+
+it('a body that was aborted does not pass for complete once the rest of it has arrived', async () => {
+  const stream = new PassThrough()
+  const chunks = new BodyChunks(stream)
+  chunks.fail(new Error('too slow'))
+  await finished(stream.end('the rest'))
+  await expect(chunks.next()).rejects.toThrow('too slow')
 })

@@ -23,7 +23,7 @@ export class BodyChunks implements AsyncIterator<Uint8Array> {
     stream.on('data', this.#take)
     finished(stream, { writable: false }, (err) => {
       this.#ended = true
-      this.#failure = err
+      this.#failure ??= err
       this.#wake()
     })
   }
