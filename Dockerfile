@@ -19,7 +19,7 @@ COPY --chmod=755 tools/container/entrypoint.sh /usr/local/bin/entrypoint.sh
 # No setting belongs here: a CLUSTER_* variable would override a mounted service.json.
 ENV IPFS_CLUSTER_PATH=/data/ipfs-cluster
 VOLUME /data/ipfs-cluster
-EXPOSE 8090 9094 9095 9096 9097
+EXPOSE 8090 9094 9095 9096 9097 9099
 # A container that runs ipfs-cluster-follow needs --no-healthcheck.
 HEALTHCHECK --interval=30s --timeout=10s --start-period=60s CMD ["ipfs-cluster-service", "status"]
 # The script starts as root, to take over the volume, and runs the command as ipfs.

@@ -192,6 +192,9 @@ importers:
       '@cluster/runtime':
         specifier: workspace:*
         version: link:../../packages/runtime
+      '@cluster/s3':
+        specifier: workspace:*
+        version: link:../../packages/s3
       '@cluster/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit

@@ -52,6 +52,13 @@ gateway:
     # No pod is ready without a quorum. True keeps the gateway reachable then, but also sends requests to restarting pods.
     publishNotReadyAddresses: false
 
+s3:
+  # Serves the S3 API on port 9099, without TLS. Clients need a key from `tokens create ACCOUNT --s3`.
+  enabled: false
+  service:
+    type: ClusterIP
+    annotations: {}
+
 metrics:
   # Serves Prometheus metrics on port 8888, without authentication.
   enabled: false

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, rm, stat } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -59,6 +59,23 @@ it('runs three peers even after an interrupted start, suggests commands that wor
   expect(fewer.output).toContain('has 3 peers and needs a quorum of them')
 })
 
+it('creates an account with an S3 key, and ctl keeps working, also after a start without the flag', async () => {
+  const script = `. "$0"; "$1" tokens ls; echo "$AWS_ACCESS_KEY_ID $AWS_ENDPOINT_URL"`
+  const ctl = join(import.meta.dirname, '../../apps/ctl/bin/ipfs-cluster-ctl')
+  for (const flags of [['--account', 'alice'], ['--account', 'alice'], []]) {
+    const program = start('--peers', '1', ...flags)
+    await program.printed('Ctrl-C to stop all peers')
+    expect(tableOf(program.output), program.output).toHaveLength(1)
+    const { stdout } = await promisify(execFile)('sh', ['-ec', script, join(data, 'env'), ctl], {
+      env: environmentOf(data),
+    })
+    const [, url = ''] = /^\w+ \| alice .* S3 key: (?<id>\w+) .*\n\k<id> (\S+)\n$/.exec(stdout)?.slice(1) ?? []
+    expect(await (await fetch(url)).text(), stdout).toContain('<Code>AccessDenied</Code>')
+    expect((await stat(join(data, 'env'))).mode & 0o777).toBe(0o600)
+    expect(await program.end('SIGINT')).toBe(0)
+  }
+})
+
 it('reports a port that is in use, with a fix, before setting anything up', async () => {
   await using holder = createServer()
   await once(holder.listen(9094 + portOffset, '127.0.0.1'), 'listening')
@@ -69,13 +86,16 @@ it('reports a port that is in use, with a fix, before setting anything up', asyn
   expect(program.output).not.toContain('setting up')
 })
 
-it.each(['rest', 'proxy', 'cluster', 'pinsvc', 'swarm', 'gateway'] as const)('checks the %s port', async (what) => {
-  const plans = planPeers(1, data, portOffset)
-  const port = plans[0]?.[what]
-  await using holder = createServer()
-  await once(holder.listen(port, '127.0.0.1'), 'listening')
-  expect(await takenPort(plans)).toEqual({ port, what: `peer0, ${what}` })
-})
+it.each(['rest', 'proxy', 'cluster', 'pinsvc', 'swarm', 's3', 'gateway'] as const)(
+  'checks the %s port',
+  async (what) => {
+    const plans = planPeers(1, data, portOffset)
+    const port = plans[0]?.[what]
+    await using holder = createServer()
+    await once(holder.listen(port, '127.0.0.1'), 'listening')
+    expect(await takenPort(plans)).toEqual({ port, what: `peer0, ${what}` })
+  },
+)
 
 it('prints the usage for an unknown option', async () => {
   const program = start('--peer', '2')

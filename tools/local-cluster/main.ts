@@ -3,20 +3,20 @@ import { readFileSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { Access, shellWord } from './access.ts'
 import { clusterAddress, initPeer, PeerProcess } from './peer-process.ts'
 import { countPeers, isInitialised, memberToJoin, PEERS_MAX, type PeerPlan, planPeers, takenPort } from './plan.ts'
 
-/** Runs a cluster of real peers on this machine: `pnpm start [--peers N] [--port-offset N] [--data DIR]`. */
+/** Runs a cluster of real peers on this machine: `pnpm start [--peers N] [--port-offset N] [--data DIR] [--account NAME]`. */
 
-const USAGE = `usage: pnpm start [--peers N] [--port-offset N] [--data DIR]
+const USAGE = `usage: pnpm start [--peers N] [--port-offset N] [--data DIR] [--account NAME]
 
   --peers N         number of peers (default 3, or the existing cluster's size if larger; maximum ${PEERS_MAX})
   --port-offset N   offset added to every port (default 0: REST API on 9094, 9194, 9294, ...)
-  --data DIR        data directory (default .cluster); an existing cluster there is resumed`
+  --data DIR        data directory (default .cluster); an existing cluster there is resumed
+  --account NAME    create this account and an S3 key. From then on, the cluster needs the credentials in DIR/env`
 
 const ROOT = join(import.meta.dirname, '../..')
-
-const shellWord = (text: string): string => (/^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`)
 
 function readOptions() {
   const values = parseFlags()
@@ -34,7 +34,7 @@ function readOptions() {
     )
   if (!Number.isInteger(portOffset) || portOffset < 0 || portOffset > 55_000)
     fail(`--port-offset ${values['port-offset']}: expected a number from 0 to 55000`)
-  return { peers, portOffset, data }
+  return { peers, portOffset, data, account: values.account }
 }
 
 function parseFlags() {
@@ -45,6 +45,7 @@ function parseFlags() {
         peers: { type: 'string' },
         'port-offset': { type: 'string', default: '0' },
         data: { type: 'string', default: '.cluster' },
+        account: { type: 'string' },
         help: { type: 'boolean', short: 'h', default: false },
       },
     }).values
@@ -74,17 +75,16 @@ function secretOf(plan: PeerPlan): string {
   return String(JSON.parse(readFileSync(join(plan.folder, 'service.json'), 'utf8')).cluster.secret)
 }
 
-async function describePeer(peer: PeerProcess): Promise<string[]> {
-  const id = await readJson(`${peer.restUrl}/id`)
-  const status = await readJson(`${peer.restUrl}/health/ready`)
+async function describePeer(peer: PeerProcess, access: Access): Promise<string[]> {
+  const readJson = async (path: string): Promise<unknown> => (await access.call(peer.plan, path)).json()
+  const id = await readJson('/id')
+  const status = await readJson('/health/ready')
   const ipfs = field(id, 'ipfs', 'id') ?? field(id, 'ipfs', 'error') ?? 'unknown'
   // As in `peers ls`. The API uses raft's term, which here means a peer of `ipfs-cluster-follow`.
   const role = field(status, 'role')?.replace('follower', 'voter') ?? ''
   const rest = `127.0.0.1:${peer.plan.rest}`
   return [peer.plan.name, field(id, 'id') ?? '', role, rest, `embedded ${ipfs}`]
 }
-
-const readJson = async (url: string): Promise<unknown> => (await fetch(url)).json()
 
 function field(value: unknown, ...path: readonly string[]): string | undefined {
   let found = value
@@ -106,8 +106,32 @@ function printTable(rows: readonly string[][]): void {
     )
 }
 
+function printAdvice({ rest, gateway, s3 }: PeerPlan, { login, account, file }: Access): void {
+  const host = rest === 9094 || login !== undefined ? '' : ` --host /ip4/127.0.0.1/tcp/${rest}`
+  const commands = [
+    `export PATH=${shellWord(join(ROOT, 'node_modules/.bin'))}:"$PATH"`,
+    ...(login === undefined ? [] : [`. ${shellWord(file)}    # the credentials for ipfs-cluster-ctl and S3 clients`]),
+    `ipfs-cluster-ctl${host} peers ls`,
+    `ipfs-cluster-ctl${host} add --wait --name readme ${shellWord(join(ROOT, 'README.md'))}`,
+    `ipfs-cluster-ctl${host} publish --name docs ${shellWord(join(ROOT, 'docs'))}`,
+    `ipfs-cluster-ctl${host} status`,
+    `ipfs-cluster-ctl${host} health`,
+  ]
+  const user = login === undefined ? '' : `  (log in with CLUSTER_CREDENTIALS from ${file})`
+  const key = account === undefined ? 'for a key, restart with --account NAME' : `the key of ${account} is in ${file}`
+  console.log(`
+Dashboard: http://127.0.0.1:${rest}/ui/${user}
+Gateway:   http://SITE.localhost:${gateway}/
+S3:        http://127.0.0.1:${s3}  (${key})
+
+Try these in another terminal:
+  ${commands.join('\n  ')}
+
+Press Ctrl-C to stop all peers. The next start resumes this cluster.`)
+}
+
 async function main(): Promise<void> {
-  const { peers: count, portOffset, data } = readOptions()
+  const { peers: count, portOffset, data, account } = readOptions()
   const plans = planPeers(count, data, portOffset)
   const taken = await takenPort(plans)
   if (taken)
@@ -118,6 +142,9 @@ async function main(): Promise<void> {
     )
   await mkdir(data, { recursive: true })
   await setUp(plans)
+  const [first = fail('the cluster has no peers')] = plans
+  const access = new Access(data, first)
+  if (account !== undefined) access.requireLogin()
   const targets = plans.map((plan) => memberToJoin(plan, plans))
   const processes: PeerProcess[] = []
   const stop = stopOnce(processes)
@@ -127,29 +154,20 @@ async function main(): Promise<void> {
   for (const [index, plan] of plans.entries()) {
     console.log(`starting ${plan.name} (REST on 127.0.0.1:${plan.rest}, log in ${join(plan.folder, 'daemon.log')})`)
     const target = targets[index]
-    processes.push(new PeerProcess(plan, target && clusterAddress(target)))
+    processes.push(new PeerProcess(plan, target && clusterAddress(target), access.login))
   }
   try {
     await Promise.all(processes.map((peer) => peer.ready().then(() => console.log(`${peer.plan.name} is ready`))))
-    printTable(await Promise.all(processes.map(describePeer)))
+    printTable(await Promise.all(processes.map((peer) => describePeer(peer, access))))
   } catch (err) {
     console.error(err instanceof Error ? err.message : err)
     await stop(1)
   }
-  const host = portOffset === 0 ? '' : ` --host /ip4/127.0.0.1/tcp/${9094 + portOffset}`
-  console.log(`
-Dashboard: http://127.0.0.1:${9094 + portOffset}/ui/
-Gateway:   http://SITE.localhost:${8090 + portOffset}/
-
-Try these in another terminal:
-  export PATH=${shellWord(join(ROOT, 'node_modules/.bin'))}:"$PATH"
-  ipfs-cluster-ctl${host} peers ls
-  ipfs-cluster-ctl${host} add --wait --name readme ${shellWord(join(ROOT, 'README.md'))}
-  ipfs-cluster-ctl${host} publish --name docs ${shellWord(join(ROOT, 'docs'))}
-  ipfs-cluster-ctl${host} status
-  ipfs-cluster-ctl${host} health
-
-Press Ctrl-C to stop all peers. The next start resumes this cluster.`)
+  if (account !== undefined)
+    await access.addKey(account).catch((err: unknown) => {
+      console.error(`\ncannot create an S3 key for ${account}: ${err instanceof Error ? err.message : err}`)
+    })
+  printAdvice(first, access)
   for (const peer of processes)
     void peer.closed.then((code) => {
       if (!stop.started) console.error(`${peer.plan.name} exited with code ${code}: see ${peer.logFile}`)

@@ -53,16 +53,18 @@ export class PeerProcess {
   readonly #log: WriteStream
   readonly closed: Promise<number | null>
 
-  /** `bootstrap` is the address of an existing member, if this peer needs to join. */
-  constructor(plan: PeerPlan, bootstrap: string | undefined) {
+  /** `bootstrap` is the address of an existing member, if this peer needs to join. `login` is `USER:PASSWORD`. */
+  constructor(plan: PeerPlan, bootstrap: string | undefined, login: string | undefined) {
     this.plan = plan
     this.logFile = join(plan.folder, 'daemon.log')
     this.#log = createWriteStream(this.logFile, { flags: 'a' })
     this.#child = spawn(SERVICE, ['daemon', ...(bootstrap ? ['--bootstrap', bootstrap] : [])], {
-      // Set at each start, so that a cluster from a release before 1.1.0 gets a gateway too.
+      // Set at each start, so that a cluster from an earlier release gets these listeners too.
       env: environment(plan, {
         CLUSTER_GATEWAY_HTTPLISTENMULTIADDRESS: `/ip4/127.0.0.1/tcp/${plan.gateway}`,
         CLUSTER_GATEWAY_SERVE: 'published',
+        CLUSTER_S3_HTTPLISTENMULTIADDRESS: `/ip4/127.0.0.1/tcp/${plan.s3}`,
+        ...(login !== undefined && { CLUSTER_RESTAPI_BASICAUTHCREDENTIALS: login }),
       }),
       stdio: ['ignore', 'pipe', 'pipe'],
       // Use a separate process group, so Ctrl-C only reaches this program, which then stops the peers gracefully.

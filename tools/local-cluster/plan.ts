@@ -11,6 +11,7 @@ export interface PeerPlan {
   readonly cluster: number
   readonly pinsvc: number
   readonly swarm: number
+  readonly s3: number
   readonly gateway: number
 }
 
@@ -31,6 +32,7 @@ export function planPeers(count: number, dataFolder: string, portOffset: number)
       cluster: 9096 + shift,
       pinsvc: 9097 + shift,
       swarm: 9098 + shift,
+      s3: 9099 + shift,
       gateway: 8090 + shift,
     }
   })
@@ -58,7 +60,7 @@ export function memberToJoin(peer: PeerPlan, all: readonly PeerPlan[]): PeerPlan
 /** Returns the first planned port that is already in use, and its purpose. */
 export async function takenPort(peers: readonly PeerPlan[]): Promise<{ port: number; what: string } | undefined> {
   for (const peer of peers)
-    for (const what of ['rest', 'proxy', 'cluster', 'pinsvc', 'swarm', 'gateway'] as const)
+    for (const what of ['rest', 'proxy', 'cluster', 'pinsvc', 'swarm', 's3', 'gateway'] as const)
       if (!(await isFree(peer[what]))) return { port: peer[what], what: `${peer.name}, ${what}` }
   return undefined
 }

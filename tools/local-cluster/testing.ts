@@ -7,10 +7,10 @@ import { planPeers, takenPort } from './plan.ts'
 /** What tests need to run `pnpm start` beside other tests, and beside the user's own cluster. */
 
 /**
- * No two of these offsets share a port, since a peer has five adjacent ports and the next peer's are 100 higher. All of
+ * No two of these offsets share a port, since a peer has six adjacent ports and the next peer's are 100 higher. All of
  * their ports are below those that `freePort` gives to other tests.
  */
-const OFFSETS = Array.from({ length: 20 }, (_, index) => 300 + 5 * index)
+const OFFSETS = Array.from({ length: 16 }, (_, index) => 300 + 6 * index)
 
 /** Returns a `--port-offset` whose ports are free. No other caller gets it while this process runs. */
 export async function reservePortOffset(): Promise<number> {

@@ -88,7 +88,9 @@ describe('reloading the configuration', () => {
   })
 
   it('lists only existing keys as reloadable', () => {
-    const keys = [...shownValues(readConfig(changed({ 'api.gateway': {} }), 'f', '/conf', {}))].map(({ key }) => key)
+    const keys = [...shownValues(readConfig(changed({ 'api.gateway': {}, 'api.s3': {} }), 'f', '/conf', {}))].map(
+      ({ key }) => key,
+    )
     for (const key of LIVE_KEYS) expect(keys).toContain(key)
   })
 })

@@ -18,9 +18,13 @@ readOnlyRootFilesystem: true
 capabilities: { drop: [ALL] }
 {{- end }}
 
-{{/* `helm upgrade --reuse-values` from a chart without the gateway has no values for it. */}}
+{{/* `helm upgrade --reuse-values` from a chart without the gateway or S3 has no values for them. */}}
 {{- define "cluster.gateway" -}}
 {{- if (.Values.gateway).enabled }}true{{ end }}
+{{- end }}
+
+{{- define "cluster.s3" -}}
+{{- if (.Values.s3).enabled }}true{{ end }}
 {{- end }}
 
 {{/* Takes the chart's variables as YAML, and the user's, which replace those of the same name. */}}

@@ -80,6 +80,9 @@ exec ipfs-cluster-service daemon $join
 - { name: CLUSTER_METRICS_ENABLESTATS, value: "true" }
 - { name: CLUSTER_METRICS_PROMETHEUSENDPOINT, value: "{{ $any }}/tcp/8888" }
 {{- end }}
+{{- if include "cluster.s3" . }}
+- { name: CLUSTER_S3_HTTPLISTENMULTIADDRESS, value: "{{ $any }}/tcp/9099" }
+{{- end }}
 {{- if include "cluster.gateway" . }}
 - { name: CLUSTER_GATEWAY_HTTPLISTENMULTIADDRESS, value: "{{ $any }}/tcp/8090" }
 {{- with .Values.gateway.serve }}

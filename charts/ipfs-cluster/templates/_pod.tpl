@@ -41,6 +41,9 @@ spec:
       ports:
         - { name: api, containerPort: 9094 }
         - { name: cluster, containerPort: 9096 }
+        {{- if include "cluster.s3" . }}
+        - { name: s3, containerPort: 9099 }
+        {{- end }}
         {{- if include "cluster.gateway" . }}
         - { name: gateway, containerPort: 8090 }
         {{- end }}

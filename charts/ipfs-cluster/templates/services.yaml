@@ -55,3 +55,19 @@ spec:
   ports:
     - { name: gateway, port: 8090, targetPort: gateway }
 {{- end }}
+{{- if include "cluster.s3" . }}
+{{- $service := .Values.s3.service | default dict }}
+---
+# Without session affinity: any peer continues an upload that another has begun.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-s3
+  labels: {{- include "cluster.labels" . | nindent 4 }}
+  annotations: {{ $service.annotations | default dict | toJson }}
+spec:
+  type: {{ $service.type | default "ClusterIP" | quote }}
+  {{- include "cluster.service" . | nindent 2 }}
+  ports:
+    - { name: s3, port: 9099, targetPort: s3 }
+{{- end }}

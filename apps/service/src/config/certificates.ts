@@ -12,8 +12,8 @@ interface TlsFiles {
   key: string
 }
 
-const tlsFilesOf = ({ api: { restapi, pinsvcapi, gateway } }: ServiceConfig): readonly TlsFiles[] =>
-  Object.entries({ restapi, pinsvcapi, gateway }).flatMap(([name, api]) =>
+const tlsFilesOf = ({ api: { restapi, pinsvcapi, gateway, s3 } }: ServiceConfig): readonly TlsFiles[] =>
+  Object.entries({ restapi, pinsvcapi, gateway, s3 }).flatMap(([name, api]) =>
     api === undefined || api.ssl_cert_file === ''
       ? []
       : [{ section: `api.${name}`, cert: api.ssl_cert_file, key: api.ssl_key_file }],

@@ -90,16 +90,18 @@ export const plainValue = (given: string): string => {
   return /^(["'])(.*)\1$/s.exec(text)?.[2] ?? text
 }
 
-/** `init` writes no gateway section, so any of its variables adds one. A container could not enable it otherwise. */
-function addGateway({ api }: JsonObject, env: Environment): void {
-  const isSet = [...VARIABLES].some(([name, { path }]) => path[1] === 'gateway' && env[name] !== undefined)
-  if (isSet && isObject(api)) api.gateway ??= {}
+/** `init` does not write these sections, so any of their variables adds one. A container could not enable it otherwise. */
+function addOptionalApis({ api }: JsonObject, env: Environment): void {
+  for (const section of ['gateway', 's3']) {
+    const isSet = [...VARIABLES].some(([name, { path }]) => path[1] === section && env[name] !== undefined)
+    if (isSet && isObject(api)) api[section] ??= {}
+  }
 }
 
 /**
  * Overrides values in the parsed service.json (`file`) with environment variables. A variable has no effect if its
- * section is missing from the file, except that it adds `api.gateway`. The returned `ignored` maps each such variable
- * to the name of the missing section.
+ * section is missing from the file, except that it adds `api.gateway` or `api.s3`. The returned `ignored` maps each
+ * such variable to the name of the missing section.
  */
 export function applyEnvironment(
   file: JsonObject,
@@ -108,7 +110,7 @@ export function applyEnvironment(
   const setBy = new Map<string, string>()
   const problems: string[] = []
   const ignored = new Map<string, string>()
-  addGateway(file, env)
+  addOptionalApis(file, env)
   for (const [name, { path, kind, secret }] of VARIABLES) {
     const given = env[name]
     if (given === undefined) continue

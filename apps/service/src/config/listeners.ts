@@ -27,6 +27,7 @@ function configured(config: ServiceConfig): readonly Listener[] {
     'api.pinsvcapi.libp2p_listen_multiaddress': api.pinsvcapi?.libp2p_listen_multiaddress,
     'api.ipfsproxy.listen_multiaddress': api.ipfsproxy?.listen_multiaddress,
     'api.gateway.http_listen_multiaddress': api.gateway?.http_listen_multiaddress,
+    'api.s3.http_listen_multiaddress': api.s3?.http_listen_multiaddress,
     'ipfs_connector.embedded.listen_multiaddress': ipfs_connector.embedded?.listen_multiaddress,
     'observations.metrics.prometheus_endpoint': enable_stats ? [prometheus_endpoint] : [],
   }

@@ -224,7 +224,7 @@ function withPaths(config: ServiceConfig, folder: string): ServiceConfig {
     ssl_key_file: at(api.ssl_key_file),
     http_log_file: at(api.http_log_file),
   })
-  const { restapi, pinsvcapi, ipfsproxy, gateway } = config.api
+  const { restapi, pinsvcapi, ipfsproxy, gateway, s3 } = config.api
   const { embedded, ipfshttp } = config.ipfs_connector
   const { name, section } = modeOf(config)
   return {
@@ -236,6 +236,7 @@ function withPaths(config: ServiceConfig, folder: string): ServiceConfig {
       ...(ipfsproxy && { ipfsproxy: { ...ipfsproxy, log_file: at(ipfsproxy.log_file) } }),
       ...(pinsvcapi && { pinsvcapi: http(pinsvcapi) }),
       ...(restapi && { restapi: http(restapi) }),
+      ...(s3 && { s3: http(s3) }),
     },
     ipfs_connector: {
       ...(embedded && { embedded: { ...embedded, folder: at(embedded.folder) } }),

@@ -15,7 +15,7 @@ import { hostInit } from '@cluster/host/section'
 import * as z from 'zod'
 import { metricsInit, metricsSection } from '../metrics/section.ts'
 import { tracingInit, tracingSection } from '../tracing/section.ts'
-import { gateway, httpApiInit, ipfsproxy, pinsvcapi, restapi } from './sections/api.ts'
+import { gateway, httpApiInit, ipfsproxy, pinsvcapi, restapi, s3 } from './sections/api.ts'
 import { cluster } from './sections/cluster.ts'
 import { crdt } from './sections/crdt.ts'
 import { embedded, embeddedInit, ipfshttp, ipfshttpInit } from './sections/ipfs.ts'
@@ -34,6 +34,7 @@ export const serviceSchema = z.strictObject({
     ipfsproxy: ipfsproxy.optional(),
     pinsvcapi: pinsvcapi.optional(),
     restapi: restapi.optional(),
+    s3: s3.optional(),
   }),
   ipfs_connector: z
     .strictObject({ embedded: embedded.optional(), ipfshttp: ipfshttp.optional() })

@@ -17,6 +17,9 @@ import type { ConfigWarning } from './warning.ts'
 /** A setting's label for messages, and a function that throws if a peer cannot start with it. */
 type Check = readonly [label: string, run: () => unknown]
 
+const S3_NEEDS_RAFT =
+  'api.s3: needs raft, because buckets belong to accounts and their writes need one order, which crdt does not have: remove the section and the CLUSTER_S3_ variables, or change the mode (docs/operations/consensus.md)'
+
 /**
  * Validates what a running peer needs beyond the schema, for a start, a reload and the commands that check. These rules
  * are not in the schema, because they must not stop commands such as `state export`. Throws CONFIG_INVALID.
@@ -27,6 +30,7 @@ export async function validateConfig(
   now: number,
 ): Promise<readonly ConfigWarning[]> {
   const problems = [...secretProblems(config, origins.has('cluster.secret'))]
+  if (config.api.s3 !== undefined && config.consensus.crdt !== undefined) problems.push(S3_NEEDS_RAFT)
   for (const [label, run] of [...hostChecks(config), ...apiChecks(config), ...observationChecks(config, env)]) {
     try {
       await run()
@@ -68,7 +72,7 @@ function* hostChecks({ cluster, ipfs_connector: { embedded } }: ServiceConfig): 
 }
 
 function* apiChecks(config: ServiceConfig): Generator<Check> {
-  const { restapi, pinsvcapi, gateway, ipfsproxy } = config.api
+  const { restapi, pinsvcapi, gateway, ipfsproxy, s3 } = config.api
   for (const [name, api] of Object.entries({ restapi, pinsvcapi })) {
     if (api === undefined || api.libp2p_listen_multiaddress.length === 0) continue
     yield [`api.${name}`, () => parseIdentity(api, CONFIG_FILE)]
@@ -78,7 +82,7 @@ function* apiChecks(config: ServiceConfig): Generator<Check> {
       assertListens(addresses.filter((address) => !address.endsWith('/ws')))
     })
   }
-  for (const [name, api] of Object.entries({ restapi, pinsvcapi, gateway }))
+  for (const [name, api] of Object.entries({ restapi, pinsvcapi, gateway, s3 }))
     yield* check(`api.${name}.http_log_file`, api?.http_log_file, assertWritable)
   yield* check('api.ipfsproxy.log_file', ipfsproxy?.log_file, assertWritable)
   if (config.ipfs_connector.embedded === undefined)

@@ -12,7 +12,7 @@ import { sharedSettingDigests } from '../config/shared-settings.ts'
 import type { Ipfs } from '../peer/ipfs.ts'
 
 export interface CertificateFacts {
-  readonly api: 'restapi' | 'pinsvcapi' | 'gateway'
+  readonly api: 'restapi' | 'pinsvcapi' | 'gateway' | 's3'
   readonly file: string
   readonly expiresMs: number
 }

@@ -20,6 +20,7 @@ import { createApiHost, serveLibp2p } from '@cluster/rest-api/libp2p'
 import { createPinningService } from '@cluster/rest-api/pinning-service'
 import { createIpfsProxy } from '@cluster/rest-api/proxy'
 import { Stops } from '@cluster/runtime'
+import type { S3Server } from '@cluster/s3'
 import { restUsersOf } from '../config/own-user.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { parseIdentity } from '../identity.ts'
@@ -50,6 +51,7 @@ export class Apis {
   #attach: ((connection: Duplex) => void) | undefined
   #dashboards: readonly string[] = []
   #gateway: RunningGateway | undefined
+  #s3: S3Server | undefined
   /** The current users of the REST API, whom an API without users accepts too. */
   #users: HttpSection['basic_auth_credentials']
   /** The current CORS settings of the REST API, which a proxy without a daemon follows. */
@@ -94,7 +96,7 @@ export class Apis {
   async start(api: Partial<ClusterApi>, own: readonly MultiaddrText[]): Promise<void> {
     const { config, configFolder, clock, logger, metrics, tracing } = this.#deps
     const onStop = this.#stops.add
-    const { restapi, ipfsproxy, pinsvcapi, gateway } = servedApis(config)
+    const { restapi, ipfsproxy, pinsvcapi, gateway, s3 } = servedApis(config)
     const options = { folder: configFolder }
     const depsFor = (facility: string) => ({
       api,
@@ -145,6 +147,12 @@ export class Apis {
       this.#servers.set('pinsvcapi', service)
       await this.#listening('pinsvcapi', pinsvcapi, service, [], onStop)
     }
+    if (s3 !== undefined) {
+      this.#s3 = (await import('@cluster/s3')).createS3Server(depsFor('s3'), s3, options)
+      await startService(this.#s3, onStop)
+      await this.#noteCertificate('s3', s3)
+      for (const address of this.#s3.addresses) logger.child('s3').info(`S3 API: ${address}`)
+    }
   }
 
   /**
@@ -173,6 +181,10 @@ export class Apis {
     ) {
       changes.push({ key: 'api.gateway.ssl_cert_file', what: 'has a new certificate' })
       await this.#noteCertificate('gateway', gateway)
+    }
+    if (api.s3 && (await this.#s3?.configure(api.s3))) {
+      changes.push({ key: 'api.s3.ssl_cert_file', what: 'has a new certificate' })
+      await this.#noteCertificate('s3', api.s3)
     }
     return changes
   }

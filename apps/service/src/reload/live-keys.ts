@@ -1,3 +1,6 @@
+const keysOf = (apis: readonly string[], keys: readonly string[]): readonly string[] =>
+  apis.flatMap((api) => keys.map((key) => `api.${api}.${key}`))
+
 /** The keys of service.json that can be reloaded at runtime. All others need a restart. */
 export const LIVE_KEYS: ReadonlySet<string> = new Set([
   'cluster.replication_factor_min',
@@ -16,21 +19,19 @@ export const LIVE_KEYS: ReadonlySet<string> = new Set([
   'cluster.webhooks',
   'cluster.webhook_alert_delay',
   'informer.tags.tags',
-  'api.gateway.ssl_cert_file',
-  'api.gateway.ssl_key_file',
-  ...['restapi', 'pinsvcapi'].flatMap((api) =>
+  'api.s3.domains',
+  ...keysOf(['gateway', 'restapi', 'pinsvcapi', 's3'], ['ssl_cert_file', 'ssl_key_file']),
+  ...keysOf(['restapi', 'pinsvcapi'], ['basic_auth_credentials', 'headers']),
+  ...keysOf(
+    ['restapi', 'pinsvcapi', 's3'],
     [
-      'basic_auth_credentials',
-      'headers',
-      'ssl_cert_file',
-      'ssl_key_file',
       'cors_allowed_origins',
       'cors_allowed_methods',
       'cors_allowed_headers',
       'cors_exposed_headers',
       'cors_allow_credentials',
       'cors_max_age',
-    ].map((key) => `api.${api}.${key}`),
+    ],
   ),
 ])
 

@@ -58,6 +58,8 @@ it.each<[string, JsonObject, Environment]>([
   ['prometheus_endpoint', { 'observations.metrics': { enable_stats: true, prometheus_endpoint: UDP } }, {}],
   ['OTEL_TRACES_SAMPLER', TRACING, { OTEL_TRACES_SAMPLER: 'xray' }],
   ['OTEL_EXPORTER_OTLP_ENDPOINT', TRACING, { OTEL_EXPORTER_OTLP_ENDPOINT: 'localhost:4318' }],
+  ['api.s3: needs raft', { consensus: { crdt: { cluster_name: 'a' } } }, { CLUSTER_S3_HTTPLISTENMULTIADDRESS: OWN }],
+  ['api.s3.ssl_cert_file: ENOENT', { 'api.s3': { ssl_cert_file: 'cert.pem', ssl_key_file: 'key.pem' } }, {}],
   ['error decoding cluster ID', {}, { CLUSTER_ID: 'one' }],
 ])('`config check` and the daemon refuse alike: %s', async (text, changes, env) => {
   expect(await failuresOf(sessionWith(changes, env))).toEqual([expect.stringContaining(text)])

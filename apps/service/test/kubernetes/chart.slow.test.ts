@@ -55,6 +55,16 @@ describe('the Helm chart', needs('helm', hasHelm), () => {
     ])
   })
 
+  it('opens the S3 API only on request, through a Service of its own', () => {
+    expect(JSON.stringify(render())).not.toMatch(/9099|CLUSTER_S3/)
+    const [{ env, ports }] = statefulSetOf('s3.enabled=true').template.spec.containers
+    expect(env).toContainEqual({ name: 'CLUSTER_S3_HTTPLISTENMULTIADDRESS', value: '/ip4/0.0.0.0/tcp/9099' })
+    expect(ports).toContainEqual({ name: 's3', containerPort: 9099 })
+    expect(render('s3.enabled=true').find(({ metadata }) => metadata.name === 'cluster-s3').spec.ports).toEqual([
+      { name: 's3', port: 9099, targetPort: 's3' },
+    ])
+  })
+
   it('cannot be scaled below the initial peers, except to stop all', () => {
     const upgrade = (value: string) => helm('template', CHART, '--is-upgrade', ...REQUIRED, '--set', value)
     expect(() => upgrade('replicas=1')).toThrow('needs its 3 initial peers')

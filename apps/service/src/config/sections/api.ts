@@ -2,6 +2,7 @@ import { peerIdKey } from '@cluster/core'
 import { gatewaySection } from '@cluster/gateway/section'
 import { about, describedAs, httpAddresses, multiaddress, multiaddresses } from '@cluster/interface/settings'
 import { httpApiSection, initialCors, ipfsProxySection } from '@cluster/rest-api/config'
+import { s3Section } from '@cluster/s3/section'
 import * as z from 'zod'
 
 /** As in Go, an empty list means the default address. To disable an API, omit its section. */
@@ -91,4 +92,17 @@ export const gateway = about(
     })
     .superRefine(({ ssl_cert_file, ssl_key_file }, ctx) => together(ctx, { ssl_cert_file, ssl_key_file })),
   "An HTTP gateway that serves the cluster's content to anyone who can reach it. It is off without this section, which any of its variables also adds.",
+)
+
+export const s3 = about(
+  s3Section
+    .extend({
+      http_listen_multiaddress: describedAs(
+        s3Section.shape.http_listen_multiaddress,
+        listenAt('/ip4/127.0.0.1/tcp/9099'),
+      ),
+      domains: s3Section.shape.domains.meta({ unsetByEmpty: true }),
+    })
+    .superRefine(({ ssl_cert_file, ssl_key_file }, ctx) => together(ctx, { ssl_cert_file, ssl_key_file })),
+  'The S3 API, for the buckets of accounts. It needs raft. It is off without this section, which any of its variables also adds.',
 )
