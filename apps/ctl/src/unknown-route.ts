@@ -28,6 +28,8 @@ export const requireReplicaCounts = <T>(call: Promise<T>): Promise<T> => require
 /** Go peers have no accounts. */
 export const requireAccounts = <T>(call: Promise<T>): Promise<T> => requireRoute('has no accounts or named pins', call)
 
+export const requireBuckets = <T>(call: Promise<T>): Promise<T> => requireRoute('has no buckets', call)
+
 /** Go peers have no gateway. */
 export const requireGateway = <T>(call: Promise<T>): Promise<T> => requireRoute('has no gateway', call)
 

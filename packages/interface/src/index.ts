@@ -74,6 +74,7 @@ export type {
   Stall,
   Verdict,
 } from './api/operations/admin.ts'
+export type { AccountBucket } from './api/operations/buckets.ts'
 export type { Share } from './api/operations/gateway.ts'
 export type { HistoryEntry, OperationInfo, OperationSummary, Purged, RestoredPin } from './api/operations/history.ts'
 export type { Bandwidth, ConnectGraph } from './api/operations/monitoring.ts'

@@ -1,4 +1,12 @@
-import type { AccessToken, Account, AccountsApi, AccountView, ClusterApi, PinRequest } from '@cluster/interface'
+import type {
+  AccessToken,
+  Account,
+  AccountsApi,
+  AccountView,
+  BucketApi,
+  ClusterApi,
+  PinRequest,
+} from '@cluster/interface'
 import { withRefusals } from '@cluster/interface/api'
 
 export const ACCOUNT: Account = {
@@ -38,13 +46,31 @@ export const REQUEST: PinRequest = {
 
 const PAGE = { requests: [REQUEST], next: 'cursor', count: 2 }
 
-// The cast is safe: these tests read no bucket through a view.
-const NO_BUCKETS = {} as AccountView['buckets']
+const OBJECT = {
+  bucket: 'photos',
+  key: 'ü "<a>"',
+  cid: REQUEST.cid,
+  size: 1,
+  etag: 'e',
+  modifiedAt: 1,
+  headers: { a: 'b' },
+}
+
+const READS: Pick<BucketApi, 'list' | 'objects' | 'object' | 'read'> = {
+  list: async () => [{ name: OBJECT.bucket, createdAt: 1, objects: 1, bytes: 2 ** 50 }],
+  objects: async () => ({ items: [OBJECT], prefixes: ['a/'], next: 'a/' }),
+  object: async () => OBJECT,
+  async *read() {
+    yield Buffer.from('a')
+  },
+}
+// The cast is safe: the REST API only reads buckets.
+const BUCKETS = READS as BucketApi
 
 export const viewOfFake = (fake: Partial<ClusterApi> & Pick<AccountView, 'requests'>): AccountView => ({
   ...withRefusals(fake),
   requests: fake.requests,
-  buckets: NO_BUCKETS,
+  buckets: BUCKETS,
 })
 
 /** Adds accounts that return non-empty data on every route, but are not enabled. */
@@ -91,6 +117,6 @@ export function withAccounts<Api extends Partial<ClusterApi>>(api: Api) {
     follow: one,
     remove: one,
   }
-  const view = { ...withRefusals(api), requests, buckets: NO_BUCKETS }
+  const view = { ...withRefusals(api), requests, buckets: BUCKETS }
   return Object.assign(api, { accounts, viewOf: () => view, uploadViewOf: () => view })
 }

@@ -11,7 +11,7 @@ export class Cat extends BaseCommand {
   static override description = `
 This command writes files to standard output. It works through any peer, also
 one to which the pin is not allocated. A path can start with the name of a pin,
-as in website/index.html.
+as in website/index.html. s3://BUCKET/KEY reads an object of a bucket.
 
 If a download is cut short, the exit code is not 0. It is 6 after printing a
 version that is incomplete. Errors go to standard error.`

@@ -16,7 +16,7 @@ import type { Named } from '../pin-names.ts'
 import { StatusLine } from '../status-line.ts'
 import { atFlag } from '../versions/at.ts'
 import { commandLine, versionsOf } from '../versions/list.ts'
-import { contentOf, type ReadFlags } from '../versions/read.ts'
+import { type Content, contentOf, type ReadFlags } from '../versions/read.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Get extends BaseCommand {
@@ -25,7 +25,8 @@ export class Get extends BaseCommand {
 This command saves content under the last name in its path, or as --output. It
 works through any peer, also one to which the pin is not allocated. A path can
 start with the name of a pin, as in website/index.html. That reads its newest
-version, or the one of --at. "find" searches all versions.
+version, or the one of --at. "find" searches all versions. s3://BUCKET/KEY reads
+one object of a bucket.
 
 If --output is an existing directory, a file is saved in it, and the entries of
 a directory are added to it, as with "ipfs get". Nothing appears before the
@@ -68,9 +69,9 @@ back whatever the umask, and also its hard links and, if you are root, its owner
       throw new ClientError('', '--missing keeps existing files, and cannot be combined with --force or "--output -"')
     const session = await this.session(flags)
     const { client, out } = session
-    const { path, named, marks, isIncomplete, reading } = await contentOf(session, args.path ?? '', flags)
-    const typed = named === undefined ? path : (args.path ?? '')
-    const name = `${posix.basename(posix.normalize(typed))}${format ? `.${format}` : ''}`
+    const content = await contentOf(session, args.path ?? '', flags)
+    const { path, named, marks, isIncomplete, reading } = content
+    const name = `${nameOf(content, args.path ?? '')}${format ? `.${format}` : ''}`
     const target = flags.output || `./${name}`
     if (target === '-') {
       await reading(() => toStdout(path, format ? client.download(path, { format }) : client.cat(path)))
@@ -95,6 +96,9 @@ back whatever the umask, and also its hard links and, if you are root, its owner
     if (await isIncomplete()) throw new SilentExit(EXIT.incomplete)
   }
 }
+
+const nameOf = ({ path, named, fileName }: Content, typed: string): string =>
+  fileName ?? posix.basename(posix.normalize(named === undefined ? path : typed))
 
 function pointToEarlierVersions(named: Named | undefined, { at, account }: ReadFlags): void {
   if (at !== undefined || named === undefined || versionsOf(named).length < 2) return

@@ -26,6 +26,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<Program['commands']
   find: async () => (await import('./find.ts')).Find,
   cat: async () => (await import('./cat.ts')).Cat,
   get: async () => (await import('./get.ts')).Get,
+  'buckets:ls': async () => (await import('./buckets.ts')).BucketsLs,
   publish: async () => (await import('./publish.ts')).Publish,
   'sites:ls': async () => (await import('./sites.ts')).SitesLs,
   'sites:add': async () => (await import('./sites.ts')).SitesAdd,

@@ -9,9 +9,10 @@ import { REPAIR_FIX } from '../download/unsaved.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { humanBytes } from '../format/human.ts'
 import { localTime } from '../format/time.ts'
+import { objectArgument, objectEntries } from '../objects.ts'
 import { requireRoute } from '../unknown-route.ts'
 import { atFlag } from '../versions/at.ts'
-import { contentOf } from '../versions/read.ts'
+import { contentOf, hasNoVersions } from '../versions/read.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Ls extends BaseCommand {
@@ -30,6 +31,8 @@ files of one block that were added with --cid-version 1 or --raw-leaves.
 An entry that the peer cannot read is named on standard error, all others are
 listed, and the exit code is 6.
 
+s3://BUCKET/PREFIX lists a bucket, or a folder in it, with the time of each upload.
+
 To list the pins of the cluster, use "pin ls".`
   static override argsUsage = '<CID|Path|Name>'
   static override args = { path: Args.string() }
@@ -45,6 +48,11 @@ To list the pins of the cluster, use "pin ls".`
     const text = requiredArgument(args.path, 'a CID, a path or a name. To list the pins, use "pin ls"')
     const session = await this.session(flags)
     const { client, out } = session
+    const objectName = objectArgument(text)
+    if (objectName !== undefined) {
+      if (flags.at !== undefined) throw hasNoVersions(text)
+      return out.stream(objectEntries(client, objectName, flags), ROUTES.folder.answer.codec, objectText)
+    }
     const { path, reading } = await contentOf(session, text, flags)
     const options = { skipsUnreadable: true }
     const listed = flags.recursive ? treeAt(client, path, options) : client.folder(path, options)
@@ -81,6 +89,15 @@ async function* readable(entries: AsyncIterable<ContentEntry>, faults: { count: 
 /** The columns have fixed widths and the name comes last, so that each entry can be printed as it arrives. */
 const entryText = ({ isFolder, size, cid, name }: ContentEntry): string =>
   `${isFolder ? 'dir ' : 'file'}  ${humanBytes(size).padStart(7)}  ${cid}  ${name}`
+
+/** The length of a CID of version 1 with SHA-256, which every object has. */
+const CID_LENGTH = 59
+
+function objectText({ isFolder, size, mtime, cid, name }: ContentEntry): string {
+  const time = mtime ? localTime(BigInt(mtime.secs) * 1_000_000_000n) : '-'
+  const [type, bytes] = isFolder ? ['dir ', '-'] : ['file', humanBytes(size)]
+  return [type, bytes.padStart(7), time.padEnd(19), (cid || '-').padEnd(CID_LENGTH), name].join('  ')
+}
 
 function longText({ isFolder, mode, size, mtime, cid, name, target }: ContentEntry): string {
   const [type, suffix] = target === undefined ? [isFolder ? 'dir ' : 'file', ''] : ['link', ` -> ${target}`]

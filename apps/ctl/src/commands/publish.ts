@@ -16,6 +16,7 @@ import { ClientError } from '../client-error.ts'
 import { pinOptionFlags, waitTimeoutFlag } from '../flags.ts'
 import { noteFollowing } from '../following.ts'
 import { type IgnoreFlags, ignoreRulesOf, readRules, withoutIgnored } from '../ignore-rules.ts'
+import { objectArgument } from '../objects.ts'
 import { allocationsArgument } from '../peer-arguments.ts'
 import { quoted } from '../pin-names.ts'
 import { type Job, type LocalContent, rulesOf, type Upload } from '../publish/job.ts'
@@ -81,12 +82,15 @@ With --stored, the argument is the name or CID of a pin, or a path below one.
 Nothing can be left out of it, so the peer refuses .git, .env and backups, and
 other hidden entries need --hidden.
 
+s3://BUCKET/KEY shares one object as it is now. The link outlives the object: to
+end it, use --expire-in or "sites rm".
+
 $ ipfs-cluster-ctl publish letter.docx --expire-in 24h
 $ ipfs-cluster-ctl publish --stored photos/2026
 $ ipfs-cluster-ctl publish ./site --name blog
 $ ipfs-cluster-ctl publish ./site --name blog --domain www.example.org
 $ ipfs-cluster-ctl sites rollback blog`
-  static override argsUsage = '<path> | --stored <name|CID>'
+  static override argsUsage = '<path> | --stored <name|CID> | s3://<bucket>/<key>'
   static override args = { path: Args.string() }
   static override strict = true
   static override flags = {
@@ -117,7 +121,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     const wanted = siteArgument(flags)
     const path = requiredArgument(args.path, 'a file or a directory, or with --stored the name or CID of a pin')
     const expiresAt = expiryArgument(flags, this.now())
-    const local = flags.stored ? undefined : localContent(path, flags)
+    const local = flags.stored || objectArgument(path) ? undefined : localContent(path, flags)
     const session = await this.session(flags)
     const gateway = await requireGateway(session.client.gateway())
     if (gateway.url === undefined) throw new ClientError('', NO_GATEWAY)
@@ -144,13 +148,21 @@ $ ipfs-cluster-ctl sites rollback blog`
       timeoutMs: flags['wait-timeout'],
     }
     for (const text of local?.notes ?? rulesOf(job).notes) note(text)
-    if (wanted === undefined) return this.#asOrdinaryPin(job, await pinNameOf(job))
+    if (wanted === undefined) await this.#asOrdinaryPin(job, await pinNameOf(job))
+    else await this.#asNamed(job, wanted, flags.keep)
+    if ('isObject' in content)
+      note(
+        'Overwriting or deleting the object does not change the link, which serves this content until it is stopped.',
+      )
+  }
+
+  async #asNamed(job: Job, wanted: WantedSite, wantedKeep: number | undefined): Promise<void> {
     if (needsSite(job, wanted)) await requireRaft(job, 'a site', 'omit --name and its flags, to get the URL of the CID')
     else if ((await job.client.ready()).sync !== undefined)
       return this.#asOrdinaryPin(job, wanted.name, 'a site needs raft, but this cluster is in crdt mode')
     let plan: Plan
     try {
-      plan = await planOf(job, wanted, flags.keep)
+      plan = await planOf(job, wanted, wantedKeep)
     } catch (err) {
       if (!isUnsupported(err) || needsSite(job, wanted)) throw err
       return this.#asOrdinaryPin(job, wanted.name, err.message)

@@ -4,6 +4,7 @@ import { posix } from 'node:path'
 import { type CidText, type GatewayInfo, privacyOf } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
+import { fileNameOf, objectArgument, requireObject } from '../objects.ts'
 import { quoted, resolveContent } from '../pin-names.ts'
 import { unlessGone } from '../unless-gone.ts'
 import {
@@ -24,6 +25,7 @@ export interface StoredContent {
   readonly isFolder: boolean
   /** False if the content is inside a pin. */
   readonly isPin: boolean
+  readonly isObject?: true
   readonly rules: RuleCheck
 }
 
@@ -45,9 +47,22 @@ async function describe({ client }: Session, path: string) {
   return { cid: root?.cid ?? '', isFolder: root?.isFolder ?? false, rules }
 }
 
-/** Finds the content of a name, a CID or a path below one. Throws ClientError. */
+/** The peer gets only the CID at the end of a path, so it cannot judge the names on the way. */
+function refuseSecrets(text: string, names: readonly string[]): void {
+  if (names.some((each) => privacyOf(each) === 'secret'))
+    throw new ClientError('', `${quoted(text)} may hold secrets, and is never published`)
+}
+
+/** Finds the content of a name, a CID, a path below one, or an object. Throws ClientError. */
 export async function storedContent(session: Session, gateway: GatewayInfo, text: string): Promise<StoredContent> {
   requireContentCheck(gateway)
+  const objectName = objectArgument(text)
+  if (objectName !== undefined) {
+    refuseSecrets(text, objectName.key.split('/'))
+    const object = await requireObject(session.client, objectName)
+    const rules = checkRuleFiles({ entries: [], redirects: undefined, headers: undefined })
+    return { cid: object.cid, name: fileNameOf(object), isFolder: false, isPin: false, isObject: true, rules }
+  }
   const { path: given, named } = await resolveContent(session, text)
   const path = posix.normalize(given)
   const [namespace, root = '', ...below] = path.split('/').filter(Boolean)
@@ -55,9 +70,7 @@ export async function storedContent(session: Session, gateway: GatewayInfo, text
   if (pin === undefined) throw new ClientError(`reading ${quoted(text)}`, 'no pin has that CID')
   if (pin.mode === 'direct')
     throw new ClientError('', `only the root block of ${quoted(text)} is pinned. Fix: pin all of it with "pin add"`)
-  // The peer gets only the CID at the end of the path.
-  if ([named?.name ?? pin.name, ...below].some((each) => privacyOf(each) === 'secret'))
-    throw new ClientError('', `${quoted(text)} may hold secrets, and is never published`)
+  refuseSecrets(text, [named?.name ?? pin.name, ...below])
   const name = below.length > 0 ? posix.basename(path) : (named?.name ?? pin.name)
   const { cid, isFolder, rules } = await describe(session, path)
   if (rules.problems.size > 0)

@@ -8,6 +8,7 @@ import { ClientError, DownloadError } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { localMinute } from '../format/time.ts'
+import { fileNameOf, objectArgument, requireObject } from '../objects.ts'
 import { type Named, nonePinned, pinToDownload, quoted, resolveName } from '../pin-names.ts'
 import { atArgument } from './at.ts'
 import { commandLine, hasPath, type Version, versionOf, versionsOf, versionText, warnIfIncomplete } from './list.ts'
@@ -21,6 +22,8 @@ export interface Content {
   /** The IPFS path. */
   readonly path: string
   readonly named?: Named
+  /** For an object: the name under which it is saved. */
+  readonly fileName?: string
   /** Those of the version, for a name. */
   readonly marks?: PinMarks
   /** Whether this is an incomplete version, or a folder in one, so that a download of it must not exit with 0. */
@@ -48,15 +51,30 @@ function versionFor(named: Named, atMs: number): Version {
   return version
 }
 
-/** Resolves a CID, a path, a gateway URL, or a name with an optional path after it. Throws ClientError. */
+const WITHOUT_VERSIONS: Pick<Content, 'isIncomplete' | 'reading'> = {
+  isIncomplete: async () => false,
+  reading: (read) => read(),
+}
+
+export const hasNoVersions = (text: string): ClientError =>
+  new ClientError('', `only a name has versions, and ${quoted(text)} is none. Fix: omit --at, or use a name`)
+
+/** Resolves a CID, a path, a gateway URL, an object, or a name with an optional path after it. Throws ClientError. */
 export async function contentOf(session: Session, text: string, { at, account }: ReadFlags): Promise<Content> {
+  const objectName = objectArgument(text)
+  if (objectName !== undefined) {
+    if (at !== undefined) throw hasNoVersions(text)
+    // By its CID, so that a resumed download cannot mix an object with the one that has overwritten it.
+    const object = await requireObject(session.client, objectName)
+    return { path: `/ipfs/${object.cid}`, fileName: fileNameOf(object), ...WITHOUT_VERSIONS }
+  }
   const atMs = at === undefined ? undefined : atArgument(at, Date.now())
   const select = atMs === undefined ? pinToDownload : (named: Named) => versionFor(named, atMs)
   const { path, named } = await resolveName(session, text, filePathArgument, { select })
   const version = named?.pins.map(versionOf).find(({ cid }) => cid === path.split('/')[2])
   if (named === undefined || version === undefined) {
-    if (at === undefined) return { path, isIncomplete: async () => false, reading: (read) => read() }
-    throw new ClientError('', `only a name has versions, and ${quoted(text)} is none. Fix: omit --at, or use a name`)
+    if (at === undefined) return { path, ...WITHOUT_VERSIONS }
+    throw hasNoVersions(text)
   }
   const below = text.slice(named.name.length).replace(/\/+$/, '')
   const subject = `${at === undefined ? 'the newest' : 'that'} version of ${quoted(named.name)}`

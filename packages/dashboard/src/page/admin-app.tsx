@@ -4,6 +4,7 @@ import { peerName } from '../format.ts'
 import { AccountPage } from './accounts/account.tsx'
 import { AccountsPage } from './accounts/accounts.tsx'
 import { AddPage } from './add.tsx'
+import { BUCKETS, BucketsPage, useHasBuckets } from './buckets/buckets.tsx'
 import { followChanges } from './changes.ts'
 import { PeerNames } from './error-message.tsx'
 import { Failover } from './failover.tsx'
@@ -27,6 +28,7 @@ const OVERVIEW_MS = 5_000
 const PAGES: readonly NavItem[] = [
   { name: 'overview', icon: 'overview', path: [] },
   { name: 'pins', icon: 'pins', path: ['pins'] },
+  BUCKETS,
   { name: 'add', icon: 'upload', path: ['add'] },
   { name: 'public', icon: 'link', path: ['public'] },
   { name: 'history', icon: 'history', path: ['history'] },
@@ -42,6 +44,8 @@ const Page = ({ overview, self }: { overview: ClusterOverview; self: PeerInfo | 
       return <OverviewPage overview={overview} />
     case 'pins':
       return item === undefined ? <PinsPage overview={overview} /> : <PinPage cid={item} overview={overview} />
+    case 'buckets':
+      return <BucketsPage />
     case 'add':
       return <AddPage />
     case 'public':
@@ -67,12 +71,14 @@ const Page = ({ overview, self }: { overview: ClusterOverview; self: PeerInfo | 
 export const AdminApp = () => {
   const { value: overview, error } = usePolled((signal) => server.overview({ signal }), OVERVIEW_MS)
   const { value: self } = usePolled((signal) => server.id({ signal }), 60_000)
+  const hasBuckets = useHasBuckets()
+  const current = PAGES.find(({ path }) => path[0] === route.value.path[0])
   useEffect(() => void followChanges(), [])
   return (
     <PeerNames.Provider value={new Map(overview?.peers.map(({ peer, peername }) => [peer, peername]))}>
       <Shell
-        pages={PAGES}
-        current={PAGES.find(({ path }) => path[0] === route.value.path[0])}
+        pages={PAGES.filter((page) => page !== BUCKETS || hasBuckets || page === current)}
+        current={current}
         note={self && texts.connection.servedBy(peerName(self.id, self.peername))}
         failover={overview && <Failover overview={overview} self={self?.id} />}
       >

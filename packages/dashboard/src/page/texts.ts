@@ -16,6 +16,7 @@ export const texts = {
     overview: 'Overview',
     pins: 'Pins',
     add: 'Add',
+    buckets: 'Buckets',
     public: 'Public',
     peers: 'Peers',
     history: 'History',

@@ -22,6 +22,7 @@ interface Placeholders {
   hash: [cid: CidText]
   peer: [peer: PeerId]
   id: [id: string]
+  bucket: [bucket: string]
   operation: [operation: string]
   /** Together with the `*` that follows it. */
   namespace: [path: string]

@@ -2,6 +2,7 @@ import type { ValueIn } from './method-types.ts'
 import type { Operation, Route } from './operation.ts'
 import { ACCOUNT_OPERATIONS } from './operations/accounts.ts'
 import { ADMIN_OPERATIONS } from './operations/admin.ts'
+import { BUCKET_OPERATIONS } from './operations/buckets.ts'
 import { CONTENT_OPERATIONS } from './operations/content.ts'
 import { GATEWAY_OPERATIONS } from './operations/gateway.ts'
 import { HISTORY_OPERATIONS } from './operations/history.ts'
@@ -19,6 +20,7 @@ const TABLE = {
   ...HISTORY_OPERATIONS,
   ...ACCOUNT_OPERATIONS,
   ...GATEWAY_OPERATIONS,
+  ...BUCKET_OPERATIONS,
 }
 
 export type Table = typeof TABLE

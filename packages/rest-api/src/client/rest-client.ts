@@ -171,6 +171,7 @@ const WITHOUT_METHOD = [
   'purgeAll',
   'file',
   'tar',
+  'objectContent',
   'live',
   'missingBlocks',
   'addBlocks',

@@ -38,6 +38,7 @@ const PATH_PARAMETERS: Readonly<Record<string, Json>> = {
   hash: { description: 'CID', schema: { type: 'string' } },
   peer: { description: "a peer's ID, its name, or a unique prefix of its ID", schema: { type: 'string' } },
   account: { description: 'account name', schema: { type: 'string' } },
+  bucket: { description: 'bucket name', schema: { type: 'string' } },
   name: { description: 'name of the metric, pin or denylist', schema: { type: 'string' } },
   operation: { description: 'id of an operation in the history', schema: { type: 'string' } },
   id: { description: 'id of the invitation, token or pin request', schema: { type: 'string' } },

@@ -27,6 +27,7 @@ export type DerivedRoute = {
 
 export type UploadRoute = 'add' | 'addBlocks' | 'upload'
 export type RequestRoute = 'whoAmI' | 'requests' | 'request' | 'removeRequest' | 'setNamedPin'
+export type BucketRoute = 'buckets' | 'objects' | 'object' | 'objectContent'
 export type TokenRoute = 'tokens' | 'createToken' | 'createUploadToken' | 'createS3Key' | 'revokeToken'
 
 /** For each route except the uploads, the function that turns a request into the call of a handler. */

@@ -20,7 +20,7 @@ import { parsePinOptions } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { accountAdapters } from './accounts.ts'
-import type { Adapters, RequestRoute, TokenRoute } from './adapter-types.ts'
+import type { Adapters, BucketRoute, RequestRoute, TokenRoute } from './adapter-types.ts'
 import { downloadOf, listingOf, partialTarOf } from './content-request.ts'
 import { cidIn, cidOf, derivedAdapters, ipfsPathOf } from './derived.ts'
 import { gatewayAdapters } from './gateway.ts'
@@ -140,7 +140,7 @@ export const createAdapters = (
   api: Operations,
   clock: Clock,
   credentials: Credentials,
-): Omit<Adapters, 'logLevels' | 'setLogLevels' | 'gateway' | TokenRoute | RequestRoute> => {
+): Omit<Adapters, 'logLevels' | 'setLogLevels' | 'gateway' | TokenRoute | RequestRoute | BucketRoute> => {
   const { tokenFor, login, logout } = credentials
   const pinOptionsOf = ({ query, knownPeers }: RestRequest) => parsePinOptions(query, clock, knownPeers)
   /**

@@ -7,6 +7,7 @@ import { errorBody } from '../http/raw-response.ts'
 import { unmatchedStatus } from '../http/unmatched.ts'
 import { requestAdapters } from './accounts.ts'
 import { createAdapters } from './adapters.ts'
+import { bucketAdapters } from './buckets.ts'
 import { gatewayInfo } from './gateway.ts'
 import { logLevelAdapters } from './log-levels.ts'
 import { type AllAdapters, addRoutes } from './router.ts'
@@ -28,6 +29,7 @@ export const restApi: FastifyPluginAsync<ApiOptions> = async (app, options) => {
     ...logLevelAdapters(view === undefined ? logger.levels : undefined),
     ...tokenAdapters(cluster),
     ...requestAdapters(cluster, api, view, clock, credentials),
+    ...bucketAdapters(cluster, api, view),
     // Accounts get the same URL as administrators.
     gateway: ({ signal }) => gatewayInfo(cluster, { signal }),
     ...uploadAdapters({ api: view ?? api, clock }),

@@ -53,10 +53,11 @@ Changes only the options that you give. "undo" reverts the whole command.
   pin edit --name taxes tax-2026.pdf
   pin edit --replication 2 --all
   pin edit --expire-in 30d --search draft
+  pin edit --replication 2 s3://photos
 
-A name selects all its versions. With -, the command reads CIDs from the
-standard input, one per line. The pins of other accounts are never selected.
-On a terminal, it asks before it changes several pins.`
+A name selects all its versions, and s3://BUCKET all its objects. With -, the
+command reads CIDs from the standard input, one per line. The pins of other
+accounts are never selected. On a terminal, it asks before it changes several pins.`
   static override argsUsage = '<NAME|CID>... | - | --all'
   static override args = { pin: Args.string() }
   static override flags = FLAGS

@@ -1,6 +1,7 @@
 import type { Account } from '@cluster/interface'
 import { useEffect } from 'preact/hooks'
 import { AddPage } from '../add.tsx'
+import { BUCKETS, BucketsPage, useHasBuckets } from '../buckets/buckets.tsx'
 import { route } from '../route.ts'
 import { server } from '../server.ts'
 import { PublicPage } from '../sharing/public.tsx'
@@ -20,14 +21,16 @@ const TOKENS: NavItem = { name: 'tokens', icon: 'key', path: ['tokens'] }
 
 /** The dashboard of an account. Any route that is not its own, such as an administrator's, shows its pins. */
 export const AccountApp = ({ account, onChange }: { account: Account; onChange: () => void }) => {
-  const pages = may('add') ? [PINS, ADD, PUBLIC, TOKENS] : [PINS, PUBLIC, TOKENS]
+  const pages = [PINS, ...(may('read') ? [BUCKETS] : []), ...(may('add') ? [ADD] : []), PUBLIC, TOKENS]
+  const hasBuckets = useHasBuckets()
   const current = pages.find(({ path }) => path[0] === route.value.path[0]) ?? PINS
   const isAdded = upload.value?.phase === 'done'
   useEffect(() => {
     if (isAdded) onChange()
   }, [isAdded])
   return (
-    <Shell pages={pages} current={current}>
+    <Shell pages={pages.filter((page) => page !== BUCKETS || hasBuckets || page === current)} current={current}>
+      {current === BUCKETS && <BucketsPage />}
       {current === ADD && (
         <>
           <AddPage />

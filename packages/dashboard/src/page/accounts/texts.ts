@@ -110,6 +110,15 @@ export const accountTexts = {
     revokeChildren: 'The tokens that were created with it are revoked too.',
     revokeCurrent: 'You logged in with this token, so you will be logged out.',
   },
+  s3Keys: {
+    create: 'Create S3 key',
+    text: 'An S3 key lets rclone, restic or an AWS SDK use the buckets of the account. It works only with the S3 API.',
+    scopeHints: { read: 'list and download objects', unpin: 'overwrite and delete objects', add: 'upload objects' },
+    mark: (id: string) => `S3 key ${id}`,
+    newTitle: 'Copy the key now',
+    newText: 'Its secret cannot be shown again. Most S3 clients read these two environment variables:',
+    copy: 'Copy both variables',
+  },
   uploadTokens: {
     create: 'Create upload token',
     text: 'An upload token allows one upload and nothing else, so you can give it to a web page. A failed upload also uses it up.',

@@ -1,4 +1,4 @@
-import { type AccessToken, type NewAccessToken, SCOPES } from '@cluster/interface'
+import { type AccessToken, type NewAccessToken, type NewS3Key, SCOPES, type Scope } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { dateTime, span } from '../../format.ts'
 import { Command, Dialog, Field } from '../controls.tsx'
@@ -13,14 +13,14 @@ import { serviceUrlOf } from './service-url.ts'
 import { accountTexts } from './texts.ts'
 import { isUploadToken } from './token-list.ts'
 
-const { tokens: t, uploadTokens: u } = accountTexts
+const { tokens: t, s3Keys: k, uploadTokens: u } = accountTexts
 
 const MINUTE_MS = 60_000
 const UPLOAD_LIFETIMES_MS = [15, 60, 12 * 60].map((minutes) => minutes * MINUTE_MS)
 
 interface CreateProps {
   readonly account: string
-  readonly onCreated: (token: NewAccessToken) => void
+  readonly onCreated: (token: NewAccessToken | NewS3Key) => void
   readonly onClose: () => void
 }
 
@@ -39,22 +39,26 @@ const LabelField = () => (
   </Field>
 )
 
-export const CreateToken = (props: CreateProps) => {
+export const CreateToken = ({ isS3Key, ...props }: CreateProps & { isS3Key: boolean }) => {
+  const title = isS3Key ? k.create : t.create
+  const hints: Partial<Record<Scope, string>> = isS3Key ? k.scopeHints : t.scopeHints
   const create = async (entered: FormData) => {
     const scopes = SCOPES.filter((scope) => entered.has(scope))
     if (scopes.length === 0) throw new Error(t.noScope)
     const options = { label: textIn(entered, 'label'), expiresAt: timeIn(entered, 'expires') }
-    props.onCreated(await server.createToken({ account: props.account, scopes, ...options }))
+    const wanted = { account: props.account, scopes, ...options }
+    props.onCreated(await (isS3Key ? server.createS3Key(wanted) : server.createToken(wanted)))
   }
   return (
-    <FormDialog title={t.create} action={t.create} run={create} onClose={props.onClose}>
+    <FormDialog title={title} action={title} run={create} onClose={props.onClose}>
+      {isS3Key && <p>{k.text}</p>}
       <LabelField />
       <fieldset class="scopes">
         <legend>{t.scopes}</legend>
-        {SCOPES.filter(may).map((scope) => (
+        {SCOPES.filter((scope) => scope in hints && may(scope)).map((scope) => (
           <label key={scope}>
             <input type="checkbox" name={scope} defaultChecked={scope !== 'admin'} />
-            <b>{scope}</b> <small>{t.scopeHints[scope]}</small>
+            <b>{scope}</b> <small>{hints[scope]}</small>
           </label>
         ))}
       </fieldset>
@@ -130,11 +134,23 @@ const UploadCommand = ({ token: { token } }: { token: NewAccessToken }) => (
 )
 
 /** Shows a new token, which cannot be shown again. */
-export const NewToken = ({ token, onClose }: { token: NewAccessToken; onClose: () => void }) => (
-  <Dialog title={t.newTitle} onClose={onClose}>
-    <p>{t.newText}</p>
-    <Command text={token.token} copyName={t.copy} />
-    {isUploadToken(token) ? <UploadCommand token={token} /> : <KuboCommand token={token} />}
+export const NewToken = ({ token, onClose }: { token: NewAccessToken | NewS3Key; onClose: () => void }) => (
+  <Dialog title={'token' in token ? t.newTitle : k.newTitle} onClose={onClose}>
+    {'token' in token ? (
+      <>
+        <p>{t.newText}</p>
+        <Command text={token.token} copyName={t.copy} />
+        {isUploadToken(token) ? <UploadCommand token={token} /> : <KuboCommand token={token} />}
+      </>
+    ) : (
+      <>
+        <p>{k.newText}</p>
+        <Command
+          text={`export AWS_ACCESS_KEY_ID=${token.accessKeyId} AWS_SECRET_ACCESS_KEY=${token.secretAccessKey}`}
+          copyName={k.copy}
+        />
+      </>
+    )}
     <footer>
       <button type="button" class="button main" onClick={onClose}>
         {t.done}

@@ -1,4 +1,4 @@
-import type { AccessToken, NewAccessToken } from '@cluster/interface'
+import type { AccessToken, NewAccessToken, NewS3Key } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { ago, bytes } from '../../format.ts'
 import { Badge, Empty, Panel, TableHead } from '../components.tsx'
@@ -11,7 +11,7 @@ import { accountTexts } from './texts.ts'
 import { CreateToken, CreateUploadToken, NewToken, RevokeToken } from './token-forms.tsx'
 import { statusOf, tokenList } from './token-list.ts'
 
-const { tokens: t, uploadTokens: u } = accountTexts
+const { tokens: t, s3Keys: k, uploadTokens: u } = accountTexts
 const POLL_MS = 5_000
 
 const TokenRow = ({
@@ -30,6 +30,7 @@ const TokenRow = ({
       <th scope="row">
         {name}
         {token.label !== '' && <small class="mono">{token.id}</small>}
+        {token.accessKeyId !== undefined && <small>{k.mark(token.accessKeyId)}</small>}
         {parent !== undefined && <small>{t.parent(parent)}</small>}
         {token.id === viewer.value?.token?.id && <small>{t.current}</small>}
       </th>
@@ -59,8 +60,8 @@ const TokenRow = ({
 
 export const Tokens = ({ account, title }: { account: string; title: string }) => {
   const { value, error, refresh } = usePolled((signal) => server.tokens({ account, signal }), POLL_MS)
-  const [creating, setCreating] = useState<'token' | 'upload' | undefined>(undefined)
-  const [created, setCreated] = useState<NewAccessToken | undefined>(undefined)
+  const [creating, setCreating] = useState<'token' | 's3' | 'upload' | undefined>(undefined)
+  const [created, setCreated] = useState<NewAccessToken | NewS3Key | undefined>(undefined)
   const [revoking, setRevoking] = useState<AccessToken | undefined>(undefined)
   const close = () => {
     setCreating(undefined)
@@ -77,6 +78,9 @@ export const Tokens = ({ account, title }: { account: string; title: string }) =
         <div class="actions">
           <button type="button" class="button" onClick={() => setCreating('token')}>
             {t.create}
+          </button>
+          <button type="button" class="button" onClick={() => setCreating('s3')}>
+            {k.create}
           </button>
           {may('add') && (
             <button type="button" class="button" onClick={() => setCreating('upload')}>
@@ -100,7 +104,9 @@ export const Tokens = ({ account, title }: { account: string; title: string }) =
       )}
       {moreActive > 0 && <Empty>{t.moreActive(moreActive)}</Empty>}
       {moreInactive > 0 && <Empty>{t.moreInactive(moreInactive)}</Empty>}
-      {creating === 'token' && <CreateToken account={account} onCreated={setCreated} onClose={close} />}
+      {(creating === 'token' || creating === 's3') && (
+        <CreateToken account={account} isS3Key={creating === 's3'} onCreated={setCreated} onClose={close} />
+      )}
       {creating === 'upload' && <CreateUploadToken account={account} onCreated={setCreated} onClose={close} />}
       {created && creating === undefined && <NewToken token={created} onClose={() => setCreated(undefined)} />}
       {revoking && (
