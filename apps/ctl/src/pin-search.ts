@@ -1,9 +1,10 @@
-import { type Pin, pinHasText } from '@cluster/interface'
-import { RestError } from '@cluster/rest-api/client'
+import { type Bucket, type Pin, pinHasText } from '@cluster/interface'
+import { type RestClient, RestError, type SelectionOptions } from '@cluster/rest-api/client'
 import { accountAdvice } from './account-names.ts'
 import type { SelectionFlagValues } from './arguments.ts'
 import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'
+import { countOf } from './format/human.ts'
 import { shellWord } from './format/shell.ts'
 
 interface SearchFlags {
@@ -46,13 +47,29 @@ export function checkSearch<T extends Pick<Pin, 'cid' | 'name' | 'metadata'>>(
 export const isRefusedOption = (err: unknown): err is RestError =>
   err instanceof RestError && [400, 501].includes(err.status)
 
-/** Lists without the records of sites and takedowns, or with them if the contacted peer cannot leave them out. */
-export async function* withoutRecords<T>(
-  list: (options?: { hidesRecords: true }) => AsyncIterable<T>,
+/** Empty if the contacted peer has no buckets to list. Any other failure also fails the listing itself. */
+const bucketsIfAny = (client: RestClient): Promise<readonly Bucket[]> =>
+  client.buckets().catch((err: unknown) => {
+    if (err instanceof RestError) return []
+    throw err
+  })
+
+/**
+ * Lists the pins for a table: without the records of sites and takedowns, unless the contacted peer cannot leave them
+ * out, and without the objects in buckets, unless the user searches.
+ */
+export async function* forTable<T>(
+  client: RestClient,
+  { search }: SearchFlags,
+  list: (options?: Pick<SelectionOptions, 'hidesRecords' | 'hidesObjects'>) => AsyncIterable<T>,
+  note: (text: string) => void,
 ): AsyncIterable<T> {
+  const buckets = search ? [] : await bucketsIfAny(client)
+  const objects = buckets.reduce((sum, bucket) => sum + bucket.objects, 0)
+  if (objects > 0) note(`Not listed: ${countOf(objects, 'object')} in buckets. See "buckets ls"`)
   let isEmpty = true
   try {
-    for await (const item of list({ hidesRecords: true })) {
+    for await (const item of list({ hidesRecords: true, hidesObjects: buckets.length > 0 })) {
       isEmpty = false
       yield item
     }

@@ -10,7 +10,7 @@ import { StatusNotes } from '../format/status-notes.ts'
 import { isTable, printList } from '../format/table.ts'
 import { statusText } from '../format/text.ts'
 import { resolveCids } from '../pin-names.ts'
-import { checkSearch, hintAtSearch, refuseFilters, withoutRecords } from '../pin-search.ts'
+import { checkSearch, forTable, hintAtSearch, refuseFilters } from '../pin-search.ts'
 import { requireReplicaCounts } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 import { waitWithProgress } from './pin/status-after.ts'
@@ -47,7 +47,7 @@ The status of a CID may be out of date. To recheck it and retry failed pins, run
 
 With --no-table, an additional line shows the size of an item if it is known, and
 its confirmed replicas if it is under-replicated. The table leaves out the pins
-that store sites and takedowns, unless it is filtered by status or replicas.
+that store sites, takedowns and objects, unless it is filtered by status or replicas.
 
 With --wait, the command first waits until the given CIDs are pinned. If one
 fails, it prints the cause, and the exit code is 1.`
@@ -101,8 +101,10 @@ fails, it prints the cause, and the exit code is 1.`
     const columns = isTable(out, flags) ? statusColumns({ hasAllPeers: !local && filter === 0 }) : undefined
     const isWholeList = cids.length === 0 && !isUnderReplicated && condition === undefined
     const list = (more = {}) => statuses(client, cids, filter, { ...options, ...more })
-    // A search for faults includes the records, because the counts of unhealthy pins do.
-    const listed = columns && isWholeList && filter === 0 ? withoutRecords(list) : list()
+    const omissions: string[] = []
+    // A search for faults includes records and objects, because the counts of unhealthy pins do.
+    const listed =
+      columns && isWholeList && filter === 0 ? forTable(client, flags, list, (text) => omissions.push(text)) : list()
     const notes = columns && new StatusNotes()
     await printList(out, { codec: ROUTES.statusAll.answer.codec, text: statusText, columns }, async (print) => {
       for await (const info of hintAtSearch(checkSearch(checked(listed), flags), flags, session)) {
@@ -110,6 +112,7 @@ fails, it prints the cause, and the exit code is 1.`
         await print(info)
       }
     })
+    for (const text of omissions) process.stderr.write(`${text}\n`)
     await notes?.print(local ? undefined : client)
     if (isWholeList) await warnAboutReplicas(client)
   }

@@ -37,13 +37,24 @@ const PAGES: readonly NavItem[] = [
   { name: 'accounts', icon: 'account', path: ['accounts'] },
 ]
 
-const Page = ({ overview, self }: { overview: ClusterOverview; self: PeerInfo | undefined }) => {
+interface PageProps {
+  readonly overview: ClusterOverview
+  readonly self: PeerInfo | undefined
+  readonly hasBuckets: boolean | undefined
+}
+
+const Page = ({ overview, self, hasBuckets }: PageProps) => {
   const [page, item] = route.value.path
   switch (page) {
     case undefined:
       return <OverviewPage overview={overview} />
     case 'pins':
-      return item === undefined ? <PinsPage overview={overview} /> : <PinPage cid={item} overview={overview} />
+      if (item !== undefined) return <PinPage cid={item} overview={overview} />
+      return hasBuckets === undefined ? (
+        <Pending error={undefined} />
+      ) : (
+        <PinsPage overview={overview} hasBuckets={hasBuckets} />
+      )
     case 'buckets':
       return <BucketsPage />
     case 'add':
@@ -82,7 +93,11 @@ export const AdminApp = () => {
         note={self && texts.connection.servedBy(peerName(self.id, self.peername))}
         failover={overview && <Failover overview={overview} self={self?.id} />}
       >
-        {overview === undefined ? <Pending error={error} /> : <Page overview={overview} self={self} />}
+        {overview === undefined ? (
+          <Pending error={error} />
+        ) : (
+          <Page overview={overview} self={self} hasBuckets={hasBuckets} />
+        )}
       </Shell>
     </PeerNames.Provider>
   )

@@ -1,4 +1,12 @@
-import { type ClusterOverview, millisOf, PinKey, PinType, RECORD_KINDS, type StateChange } from '@cluster/interface'
+import {
+  type ClusterOverview,
+  holdsOnlyObjects,
+  millisOf,
+  PinKey,
+  PinType,
+  RECORD_KINDS,
+  type StateChange,
+} from '@cluster/interface'
 import { effect, signal } from '@preact/signals'
 import { useMemo } from 'preact/hooks'
 import { cidOf, isInternal, type SeenChange, withChange } from './activity.ts'
@@ -22,6 +30,8 @@ export const changes = signal<readonly SeenChange[]>([])
 let internal = new Set<string>()
 /** Counts the attempts to list them. */
 const listings = signal(0)
+/** The CIDs that have lately been pinned for objects. There may be millions of older ones. */
+const ofObjects = new Set<string>()
 
 /** The number of pins, except for the internal ones. Undefined until the page has tried to list those. */
 export const usePinCount = (overview: ClusterOverview): number | undefined =>
@@ -31,10 +41,11 @@ export const usePinCount = (overview: ClusterOverview): number | undefined =>
     [overview, listings.value],
   )
 
-const listeners = new Set<(change: StateChange) => void>()
+type Listener = (change: StateChange, isOfObject: boolean) => void
+const listeners = new Set<Listener>()
 
 /** Calls the listener for each change. Returns a function that removes the listener. */
-export const onChange = (listener: (change: StateChange) => void): (() => void) => {
+export const onChange = (listener: Listener): (() => void) => {
   listeners.add(listener)
   return () => listeners.delete(listener)
 }
@@ -78,9 +89,21 @@ export async function followChanges(): Promise<never> {
 function show(change: StateChange, seenAt: number | undefined): void {
   const cid = cidOf(change) ?? ''
   const wasInternal = internal.delete(cid)
+  const isOfObject = noteObject(change, cid)
   if (change.type === 'pin' && isInternal(change.pin)) internal.add(cid)
-  else if (change.type !== 'unpin' || !wasInternal) changes.value = withChange(changes.value, { change, seenAt })
-  if (seenAt !== undefined) for (const listener of listeners) listener(change)
+  else if (!isOfObject && (change.type !== 'unpin' || !wasInternal))
+    changes.value = withChange(changes.value, { change, seenAt })
+  if (seenAt !== undefined) for (const listener of listeners) listener(change, isOfObject)
+}
+
+/** Returns whether the change is known to concern only objects. */
+function noteObject(change: StateChange, cid: string): boolean {
+  const wasOfObject = ofObjects.delete(cid)
+  if (change.type !== 'pin') return wasOfObject
+  if (!holdsOnlyObjects(change.pin)) return false
+  if (ofObjects.size >= INTERNAL_MAX) ofObjects.clear()
+  ofObjects.add(cid)
+  return true
 }
 
 /** Returns whether the pinset is small enough to be searched and sorted quickly. */
@@ -103,7 +126,13 @@ async function listInternal(signal: AbortSignal): Promise<boolean> {
 
 async function latestPins(signal: AbortSignal): Promise<readonly SeenChange[]> {
   const pins = await Array.fromAsync(
-    server.allocations(PinType.all, { limit: BACKFILL, isNewestFirst: true, hidesRecords: true, signal }),
+    server.allocations(PinType.all, {
+      limit: BACKFILL,
+      isNewestFirst: true,
+      hidesRecords: true,
+      hidesObjects: true,
+      signal,
+    }),
   )
   return pins
     .filter((pin) => !isInternal(pin))

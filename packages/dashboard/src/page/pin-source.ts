@@ -37,6 +37,8 @@ export interface PinFilter {
   readonly holder: string
   readonly state: PinState
   readonly order: PinOrder
+  /** Leaves out the pins that only objects in buckets need. */
+  readonly hidesObjects?: boolean
 }
 
 type PinLists = Pick<RestClient, 'allocations' | 'statusAll' | 'statusCids'>
@@ -63,9 +65,10 @@ const WAITING = TrackerStatus.pinning | TrackerStatus.pinQueued
 const isByStatus = ({ state }: Pick<PinFilter, 'state'>): boolean => state !== '' && state !== 'expiring'
 
 /** The request options that select the pins of a filter, except by their status. */
-const criteriaOf = ({ search, holder, state }: PinFilter) => ({
+const criteriaOf = ({ search, holder, state, hidesObjects = false }: PinFilter) => ({
   // A record that the overview counts as a problem must be found by its status.
   hidesRecords: !isByStatus({ state }),
+  hidesObjects,
   ...(search !== '' && { search }),
   ...(holder !== '' && { holder }),
   ...(state === 'expiring' && { expiresBefore: nanosOf(Date.now() + EXPIRING_MS) }),
@@ -136,7 +139,11 @@ export class PinSource {
 
   get isUnfiltered(): boolean {
     const { search, holder, state } = this.#filter
-    return search === '' && holder === '' && state === ''
+    return search === '' && holder === '' && state === '' && !this.hidesObjects
+  }
+
+  get hidesObjects(): boolean {
+    return this.#filter.hidesObjects === true
   }
 
   /** Whether the list is filtered by pin status, in which case its rows can change while the pinset stays the same. */

@@ -18,6 +18,8 @@ export const pinTexts = {
     exported: (n: number) => `Exported ${pins(n)}.`,
     largest: (n: number) => `The largest ${pins(n)}`,
     unknownSizes: (n: number) => `${count(n, 'pin is', 'pins are')} listed last, because this peer knows no size yet.`,
+    withoutObjects: 'The objects of the S3 API are in',
+    showObjects: 'List their pins too',
     selectAll: 'Select all that match',
     tooMany: (max: number) => `More than ${pins(max)} match: narrow the search, or use "ipfs-cluster-ctl pin rm -"`,
   },

@@ -40,7 +40,9 @@ const VERSIONS_MAX = 1_000
 const listVersions = async (name: string, signal: AbortSignal) =>
   (await serverAs(ADMIN_ACCOUNT).requests({ name, limit: VERSIONS_MAX }, { signal })).requests
 
-const filterIn = (query: URLSearchParams, pins: number): PinFilter => ({
+const filterIn = (query: URLSearchParams, pins: number, hasBuckets: boolean): PinFilter => ({
+  // Whoever looks for a CID or a fault must also find the pins of objects.
+  hidesObjects: hasBuckets && !query.get('search') && !query.get('state') && query.get('objects') !== 'shown',
   order: PIN_ORDERS.find((order) => order === query.get('order')) ?? (pins > SORTED_MAX ? 'cid' : 'newest'),
   search: query.get('search') ?? '',
   holder: query.get('peer') ?? '',
@@ -51,7 +53,8 @@ const Toolbar = ({ filter, overview, onPin }: { filter: PinFilter; overview: Clu
   const change = (changes: Partial<PinFilter>) => {
     const { search: text, holder: peer, state } = { ...filter, ...changes }
     const order = route.value.query.get('order') ?? undefined
-    go(to(['pins'], { search: text, peer, state, order }), { replace: true })
+    const objects = route.value.query.get('objects') ?? undefined
+    go(to(['pins'], { search: text, peer, state, order, objects }), { replace: true })
   }
   return (
     <div class="toolbar">
@@ -221,7 +224,9 @@ const useLiveRows = (source: PinSource, overview: ClusterOverview): void => {
         await pollStatuses()
       }, RELOAD_MS)
     }
-    const stopListening = onChange(reloadSoon)
+    const stopListening = onChange((_, isOfObject) => {
+      if (!(isOfObject && source.hidesObjects)) reloadSoon()
+    })
     const timer = setInterval(pollStatuses, STATUS_POLL_MS)
     return () => {
       stopListening()
@@ -294,12 +299,24 @@ const Selection = ({ selected, filter, hasMore }: { selected: Selected; filter: 
   )
 }
 
-export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
-  const filter = filterIn(route.value.query, overview.pins)
+const ObjectsNote = () => (
+  <p class="note">
+    {pinTexts.list.withoutObjects} <a href={to(['buckets'])}>{texts.nav.buckets}</a>.{' '}
+    <a href={to(['pins'], { ...Object.fromEntries(route.value.query), objects: 'shown' })}>
+      {pinTexts.list.showObjects}
+    </a>
+  </p>
+)
+
+export const PinsPage = ({ overview, hasBuckets }: { overview: ClusterOverview; hasBuckets: boolean }) => {
+  const filter = filterIn(route.value.query, overview.pins, hasBuckets)
   const key = JSON.stringify(filter)
   const source = useMemo(() => new PinSource(server, filter, listVersions), [key])
   // Each filter starts with an empty selection, so that no action applies to pins that the list does not show.
-  const selected: Selected = useMemo(() => signal(new Map()), [filter.search, filter.holder, filter.state])
+  const selected: Selected = useMemo(
+    () => signal(new Map()),
+    [filter.search, filter.holder, filter.state, filter.hidesObjects],
+  )
   const [isPinning, setPinning] = useState(false)
   const inMaintenance = peersInMaintenance(overview)
   useLiveRows(source, overview)
@@ -346,6 +363,7 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
           .
         </p>
       )}
+      {filter.hidesObjects && <ObjectsNote />}
       {source.unknownSizes > 0 && <p class="note">{pinTexts.list.unknownSizes(source.unknownSizes)}</p>}
       <div class="panel pins" role="table" aria-label={t.title} aria-rowcount={source.hasMore ? -1 : lines + 1}>
         <div role="rowgroup">

@@ -32,6 +32,7 @@ export {
   LOCAL,
   MISPLACED,
   NEWEST,
+  OBJECTS,
   type Option,
   type Parameter,
   PIN_OPTIONS,

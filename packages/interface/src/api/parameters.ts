@@ -107,6 +107,8 @@ export const SINCE = integer(
 
 export const RECORDS = boolean('records', 'also list the pins that store sites and takedowns; the default is true')
 
+export const OBJECTS = boolean('objects', 'also list the pins that only objects in buckets need; the default is true')
+
 /** Filter and pagination parameters for lists of pins. Metadata has the form `meta-KEY=value`. */
 export const SELECTION: readonly Parameter[] = [
   integer('limit', 'maximum number of items'),
@@ -123,6 +125,7 @@ export const SELECTION: readonly Parameter[] = [
   time('after', 'only pins created at or after this time'),
   time('before', 'only pins created at or before this time'),
   RECORDS,
+  OBJECTS,
 ]
 
 export const SKIP = integer(

@@ -23,7 +23,7 @@ const TOKEN = keys('account', 'scopes', 'expiresAt', 'label')
 const UPLOAD = ['isIncremental', 'onProgress'] as const
 const BULK = ['isDryRun', 'purges', 'maxRemovals'] as const
 const FILTERS = ['name', 'metadata', 'after', 'before', 'limit', 'cursor'] as const
-const SELECTION = [...FILTERS, 'search', 'holder', 'hidesRecords'] as const
+const SELECTION = [...FILTERS, 'search', 'holder', 'hidesRecords', 'hidesObjects'] as const
 const CONDITIONS = ['isUnderReplicated', 'isUnavailable', 'isDegraded', 'isMisplaced'] as const
 
 export const METHOD_OPTIONS = {

@@ -102,6 +102,8 @@ export interface SelectionOptions {
   readonly before?: UnixNanos | undefined
   /** Leaves out the pins that store sites and takedowns. */
   readonly hidesRecords?: boolean
+  /** Leaves out the pins that only objects in buckets need. */
+  readonly hidesObjects?: boolean
 }
 
 export interface PinSelection extends ReadOptions, SelectionOptions {
@@ -214,6 +216,7 @@ const selectionEntries = (o: SelectionOptions): readonly Entry[] => [
   ['after', o.after === undefined ? undefined : formatTime(o.after)],
   ['before', o.before === undefined ? undefined : formatTime(o.before)],
   ['records', o.hidesRecords ? 'false' : undefined],
+  ['objects', o.hidesObjects ? 'false' : undefined],
 ]
 const statusEntries = (o: StatusOptions): readonly Entry[] => [['local', o.local || undefined], ...readEntries(o)]
 

@@ -2,6 +2,7 @@ import {
   badRequest,
   type CidText,
   errorText,
+  holdsOnlyObjects,
   isRecord,
   type PeerId,
   type PinCriteria,
@@ -10,7 +11,7 @@ import {
   pinHasText,
   type UnixNanos,
 } from '@cluster/interface'
-import { EXPIRES_BEFORE, RECORDS, SKIP } from '@cluster/interface/api'
+import { EXPIRES_BEFORE, OBJECTS, RECORDS, SKIP } from '@cluster/interface/api'
 import { parsePeerId } from '@cluster/interface/forms'
 import { parseCidText } from '../http/ids.ts'
 import { metadataOf } from '../http/pin-options.ts'
@@ -102,6 +103,7 @@ export const parseSelection = (query: Query): Selection => {
   const holder = holderOf(query)
   const expiresBefore = timeOf(query, EXPIRES_BEFORE.name)
   const hidesRecords = query.get(RECORDS.name) === 'false'
+  const hidesObjects = query.get(OBJECTS.name) === 'false'
   const isInTime = (created: UnixNanos | undefined): boolean =>
     (after === undefined && before === undefined) ||
     (created !== undefined && (after === undefined || created >= after) && (before === undefined || created <= before))
@@ -111,10 +113,13 @@ export const parseSelection = (query: Query): Selection => {
     before,
     criteria: { name, metadata, since: after, until: before, text: search },
     isNarrow:
-      metadata.length > 0 || [name, search, holder, after, before, expiresBefore].some((each) => each !== undefined),
+      hidesObjects ||
+      metadata.length > 0 ||
+      [name, search, holder, after, before, expiresBefore].some((each) => each !== undefined),
     hidesRecords,
     matches: (item) =>
       !(hidesRecords && isRecord(item)) &&
+      !(hidesObjects && holdsOnlyObjects(item)) &&
       (name === undefined || pinHasName(item, name)) &&
       metadata.every(([key, value]) => Object.hasOwn(item.metadata, key) && item.metadata[key] === value) &&
       isInTime(item.created) &&

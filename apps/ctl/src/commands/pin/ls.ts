@@ -9,7 +9,7 @@ import { isTable, printList } from '../../format/table.ts'
 import { pinText } from '../../format/text.ts'
 import { LARGEST_MAX, largestPins } from '../../largest-pins.ts'
 import { resolveCids } from '../../pin-names.ts'
-import { checkSearch, hintAtSearch, refuseFilters, withoutRecords } from '../../pin-search.ts'
+import { checkSearch, forTable, hintAtSearch, refuseFilters } from '../../pin-search.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class PinLs extends BaseCommand {
@@ -21,8 +21,8 @@ information about the IPFS status of the CIDs, it merely represents the list of
 pins which are part of the shared state of the cluster. For IPFS-status
 information about the pins, use "status".
 
-The table leaves out the pins that store sites and takedowns: see "sites" and
-"denylist". A size includes the blocks that a pin shares with others.`
+The table leaves out the pins that store sites, takedowns and objects: see "sites",
+"denylist" and "buckets". A size includes the blocks that a pin shares with others.`
   static override argsUsage = '[CID|Name]...'
   static override args = { cid: Args.string() }
   static override flags = {
@@ -61,7 +61,7 @@ The table leaves out the pins that store sites and takedowns: see "sites" and
         flags.sort
           ? largestPins(client, filter, { ...selection, ...more }, (text) => notes.push(text))
           : client.allocations(filter, { ...selection, ...more })
-      const pins = columns ? withoutRecords(list) : list()
+      const pins = columns ? forTable(client, flags, list, (text) => notes.push(text)) : list()
       for await (const pin of hintAtSearch(checkSearch(pins, flags), flags, session)) await print(pin)
     })
     for (const text of notes) process.stderr.write(`${text}\n`)
