@@ -63,7 +63,7 @@ test('drains the rest after discard', async () => {
   expect((await chunks.next()).done).toBe(true)
 })
 
-it('a body that was aborted does not pass for complete once the rest of it has arrived', async () => {
+test('a body that was aborted does not pass for complete once the rest of it has arrived', async () => {
   const stream = new PassThrough()
   const chunks = new BodyChunks(stream)
   chunks.fail(new Error('too slow'))
