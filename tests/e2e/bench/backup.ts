@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
+import { noise } from '../src/noise.ts'
 import { untilIdle } from './clusters.ts'
 import { printHead, printRow, rotated, spread } from './comparison.ts'
-import { noise } from './content-rows.ts'
 import { cpuMs, memoryMb, timed } from './process-stats.ts'
 
 /**

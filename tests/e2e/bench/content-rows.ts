@@ -1,7 +1,7 @@
-import { createCipheriv, createHash } from 'node:crypto'
 import { appendFile, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { runCommand } from '../src/command.ts'
+import { noise } from '../src/noise.ts'
 import type { BenchPeer } from './clusters.ts'
 import { type Added, type ContentCluster, jsonLines, type Side, untilPinned } from './content-clusters.ts'
 import type { Original } from './read-content.ts'
@@ -23,12 +23,6 @@ export interface Content {
   readonly local: string
   readonly files: string
   readonly uploads: readonly Blob[]
-}
-
-/** Returns a source of incompressible bytes that depend only on the seed. */
-export function noise(seed: string): (length: number) => Buffer<ArrayBuffer> {
-  const cipher = createCipheriv('aes-256-ctr', createHash('sha256').update(seed).digest(), Buffer.alloc(16))
-  return (length) => Buffer.from(cipher.update(Buffer.alloc(length)))
 }
 
 export async function writeContent(folder: string, round: number, sizes: Sizes): Promise<Content> {

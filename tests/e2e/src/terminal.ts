@@ -19,7 +19,7 @@ export const CLEARED = ['-i', ...Object.entries(guardVariables()).map((pair) => 
 /** Runs commands as a user whose home is `home`, until one fails. They inherit no variables except for `PATH`. */
 export function inTerminal(home: string, commands: readonly string[]): Promise<CommandResult> {
   const variables = [`HOME=${home}`, `PATH=${dirname(CTL)}:${process.env.PATH}`]
-  return runCommand('env', [...CLEARED, ...variables, 'bash', '-euo', 'pipefail', '-c', commands.join('\n')], {
-    cwd: home,
-  })
+  // bash would read its startup files, because its standard input is a socket.
+  const bash = ['bash', '--norc', '-euo', 'pipefail', '-c', commands.join('\n')]
+  return runCommand('env', [...CLEARED, ...variables, ...bash], { cwd: home })
 }
