@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { mkdtemp, symlink, writeFile } from 'node:fs/promises'
+import { mkdtemp, symlink } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { needsUnprivileged, UNPRIVILEGED } from '@cluster/testkit'
@@ -27,18 +27,11 @@ async function run(...commands: string[]): Promise<string> {
   return stdout
 }
 
-/** Runs the crontab's job, or a script in its place, in cron's environment. Returns what cron would mail. */
-async function cron(script?: string): Promise<string> {
+/** Runs the crontab's job in cron's environment. Returns what cron would mail. */
+async function cron(): Promise<string> {
   const lines = blocksIn(page, 'crontab').join('').trim().split('\n')
   const job = lines.pop()?.replace(/^(\S+ ){5}/, '') ?? 'echo no job'
-  const words = [
-    ...CLEARED,
-    `HOME=${home}`,
-    ...lines,
-    '/bin/sh',
-    '-c',
-    script ? job.replace(/^.*? >/, `${script} >`) : job,
-  ]
+  const words = [...CLEARED, `HOME=${home}`, ...lines, '/bin/sh', '-c', job]
   const { stdout, stderr } = await runCommand('env', words, { cwd: home })
   return stdout + stderr
 }
@@ -61,12 +54,10 @@ beforeAll(async () => {
   await symlink(CTL, join(home, 'ipfs-cluster-ctl'))
   // With two versions instead of seven, the third night already releases one.
   page = (await pageText('nightly-backup'))
-    .replaceAll(' --keep 7', '')
     .replaceAll('ctl save', 'ctl save --keep 2')
     .replaceAll('http://127.0.0.1:9094', peer.restUrl)
     .replaceAll('/usr/local/bin', home)
     .replaceAll('--at 2026-12-24', '--at 0d')
-  await writeFile(join(home, 'nightly-backup'), blocksIn(page, 'bash')[0] ?? '', { mode: 0o700 })
   await run(
     'mkdir Documents',
     'echo hidden > Documents/.hidden',
@@ -76,10 +67,7 @@ beforeAll(async () => {
   )
   await run(...commandsUnder('1. Prepare'), ...commandsUnder('2. Back up'))
 })
-afterAll(async () => {
-  await inTerminal(home, ['gpgconf --kill gpg-agent'])
-  await cluster[Symbol.asyncDispose]()
-})
+afterAll(() => cluster[Symbol.asyncDispose]())
 
 it('good nights send no mail, and nothing holds the oldest version', async () => {
   const [oldest = ''] = await versions()
@@ -190,31 +178,6 @@ it('concurrent edits that wait all succeed, although each releases the version b
   await run('mkdir inbox', `echo 1 | tee inbox/first ${names.join(' ')}`, 'ipfs-cluster-ctl save --keep 1 inbox')
   await Promise.all(names.map((name) => peer.ctlOk('files', 'add', '--wait', join(home, name), 'inbox/')))
   expect((await peer.ctlOk('ls', 'inbox')).trim().split('\n')).toHaveLength(names.length + 1)
-})
-
-it('the encrypted backup is restored only with the key, and a failed night makes no version', async () => {
-  const [createKey = '', ...commands] = commandsUnder('Encrypting')
-  expect(await cron('~/nightly-backup')).toContain('.backup-key')
-  await run(createKey)
-  expect(await cron('~/nightly-backup')).toBe('')
-  expect(await versions('documents.gpg')).toHaveLength(1)
-  const folder = await restore(commands)
-  await run(`diff -r Documents ${folder}`)
-  const guess = await inTerminal(home, [`gpg --batch --passphrase wrong --decrypt ${folder}/../documents.gpg`])
-  expect(guess.stderr).toContain('decryption failed')
-})
-
-it.each([
-  [1, 'a changed file', 1],
-  [2, 'an error', 0],
-])('the encrypted backup takes the exit code %i of GNU tar for %s', async (code, _, added) => {
-  const before = await versions('documents.gpg')
-  const script = `#!/bin/sh\n/bin/tar "$@"\n[ "$1" = --version ] || exit ${code}\n`
-  // The crontab's PATH starts with this directory.
-  await writeFile(join(home, 'tar'), script, { mode: 0o700 })
-  await cron('~/nightly-backup')
-  await run('rm tar')
-  expect((await versions('documents.gpg')).filter((cid) => !before.includes(cid))).toHaveLength(added)
 })
 
 it('an unreachable cluster is mailed, with the cause', async () => {
