@@ -38,3 +38,18 @@ it('keeps several groups in flight to a distant destination', async () => {
   await clock.advance(1)
   await untilStarted(2)
 })
+
+it('waits longer for a destination that has answered quickly before, and is only busy', async () => {
+  const { clock, answers, send, untilStarted } = pendingCalls()
+  const first = send()
+  await untilStarted(1)
+  answers[0]?.resolve('quick')
+  await first
+  void send()
+  await untilStarted(2)
+  void send()
+  await clock.advance(499)
+  expect(answers).toHaveLength(2)
+  await clock.advance(1)
+  await untilStarted(3)
+})

@@ -1,8 +1,10 @@
 import type { Clock } from '@cluster/interface'
 import { Batches } from '@cluster/runtime'
 
-/** A group that is unanswered for this long delays the next no further, so that a distant destination has several. */
-const WAIT_MS = 50
+/** Destinations that never answer sooner are distant. A group delays the next only this long, so that they have several. */
+const DISTANT_MS = 50
+/** The longest that a group waits for near destinations. They are busy, and Kubo's cost is per group, not per upload. */
+const BUSY_MS = 500
 
 export type UploadGroups = Batches<() => Promise<unknown>, unknown>
 
@@ -10,15 +12,27 @@ export type UploadGroups = Batches<() => Promise<unknown>, unknown>
  * Starts the calls of small uploads together, once those before them are answered. They then share an RPC message and
  * a write on each destination, end together, and so go on to share their commits and pins.
  */
-export const uploadGroups = (clock: Clock): UploadGroups =>
-  new Batches(
+export function uploadGroups(clock: Clock): UploadGroups {
+  let isNear = false
+  return new Batches(
     Number.MAX_SAFE_INTEGER,
     async (calls) => {
-      for (const call of calls)
-        call.arg().then(
-          (reply) => call.resolve(reply),
-          (err: unknown) => call.reject(err),
-        )
+      const sentAt = clock.monotonic()
+      await Promise.all(
+        calls.map((call) =>
+          call.arg().then(
+            (reply) => call.resolve(reply),
+            (err: unknown) => call.reject(err),
+          ),
+        ),
+      )
+      isNear ||= clock.monotonic() - sentAt < DISTANT_MS
     },
-    { clock, waitMs: WAIT_MS },
+    {
+      clock,
+      get waitMs() {
+        return isNear ? BUSY_MS : DISTANT_MS
+      },
+    },
   )
+}
