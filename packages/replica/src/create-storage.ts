@@ -41,7 +41,7 @@ export interface StoragePorts
   readonly isConnected: (peer: PeerId) => boolean
   readonly identity: TrackerDeps['identity'] & CheckerDeps['identity']
   /** The connections between the members' IPFS nodes. */
-  readonly links: BlockStoreDeps['links'] & { readonly connectTo: Sources['connect'] }
+  readonly links: { readonly connectTo: Sources['connect'] }
   /** Who has a CID. */
   readonly holdings: Pick<Sources, 'members' | 'holdings'>
   /** Returns what unpins for the tracker, unless a hold forbids it. */

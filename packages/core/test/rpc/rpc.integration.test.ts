@@ -299,7 +299,7 @@ class RecordingPeer implements Omit<LocalPeer, keyof PeerAnswers> {
   }
   async beginUpload(request: BeginUpload) {
     this.#take('beginUpload', request)
-    return 'fetch' as const
+    return 'push' as const
   }
   async storeBatch(messages: AsyncIterable<BatchMessage>) {
     for await (const { header, block } of messages) this.#take('storeBatch', header ?? [block?.cid, block?.data.length])
@@ -625,7 +625,7 @@ describe('peer RPC', () => {
     const blocks = Array.from({ length: 1_024 }, (_, size) => ({ cid: cidOf(size), size }))
     const [begin, header] = [
       { upload: 'u', key: 'k', bytesMax: 2 ** 40, verifies: true },
-      { upload: 'u', blocks, restBytes: 7, fetches: true },
+      { upload: 'u', blocks, restBytes: 7 },
     ]
     const end = { upload: 'u', roots: [cidOf(1)] }
     const complete = { ...end, bytesMax: Number.MAX_SAFE_INTEGER }
@@ -634,7 +634,7 @@ describe('peer RPC', () => {
       yield { header: undefined, block: { cid: cidOf(1), data: new Uint8Array(1 << 20) } }
     }
     expect([...(await remote.missingBlocks(to, blocks))]).toEqual(blocks.map(({ size }) => size % 2))
-    expect(await remote.beginUpload(to, begin)).toBe('fetch')
+    expect(await remote.beginUpload(to, begin)).toBe('push')
     await remote.storeBatch(to, batch())
     expect([await remote.completeDags(to, complete), await remote.endUpload(to, end)]).toEqual([true, false])
     await remote.storeAll(to, { upload: 'small', blocks: [{ cid: cidOf(1), data: new Uint8Array(1 << 20) }] })

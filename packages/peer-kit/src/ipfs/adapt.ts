@@ -32,7 +32,6 @@ export function ipfsPortOf(connector: IpfsConnector, clock: Clock = systemClock)
     acceptsAnyDag: () => adapter().acceptsAnyDag(connector),
     stopsWithPeer: () => adapter().stopsWithPeer(connector),
     fetchesPinsTogether: () => adapter().fetchesPinsTogether(connector),
-    fetchesUploads: () => adapter().fetchesUploads(connector),
     leaseProtection: (lease) => adapter().leaseProtection(connector, lease),
     awaitCollectable: (pinning, options) => adapter().awaitCollectable(connector, pinning, options),
     collectsConcurrently: () => adapter().collectsConcurrently(connector),

@@ -19,7 +19,6 @@ export const customAdapter: Adapter = {
   stopsWithPeer: () => false,
   fetchesPinsTogether: (connector) => connector.pinLocal !== undefined,
   // A daemon fetches a batch for about what importing it costs, which saves both peers the transfer.
-  fetchesUploads: () => true,
   leaseProtection(connector) {
     if (!connector.keepsPins || connector.unpinTemporary !== undefined) return 'pin'
     return connector.canKeepBlocks ? 'keep' : 'none'

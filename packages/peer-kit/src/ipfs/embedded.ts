@@ -18,7 +18,6 @@ export const embeddedAdapter = (base: Adapter): Adapter => ({
   stopsWithPeer: () => true,
   // Concurrent pins share their syncs.
   fetchesPinsTogether: () => true,
-  fetchesUploads: () => false,
   // The node never collects unasked, so a short lease saves itself the synced writes of a pin.
   leaseProtection: (connector, lease) =>
     lease?.isShort && connector.canKeepBlocks ? 'keep' : base.leaseProtection(connector, lease),

@@ -101,8 +101,6 @@ interface KindPort {
   stopsWithPeer(): boolean
   /** Whether the node fetches small pins faster as one DAG, and then pins them faster together. */
   fetchesPinsTogether(): boolean
-  /** Whether the node should fetch an upload's blocks from the sender's node, instead of getting them from its peer. */
-  fetchesUploads(): boolean
   /**
    * How the blocks of a lease survive a collection: its nodes are pinned, or each collection is told to keep them, or
    * none may run. Without a lease, it returns the first of these that the node supports.

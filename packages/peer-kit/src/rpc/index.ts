@@ -42,7 +42,6 @@ export {
   BATCH_BYTES,
   type BatchHeader,
   type BatchMessage,
-  type BatchSupport,
   type BeginUpload,
   BLOCK_STATE,
   type CompleteDags,

@@ -1,8 +1,8 @@
 /** The messages with which a peer stores an upload on another (docs/internals/content.md#how-an-upload-travels). */
 
-import type { Block, BlockRef, CidText, PeerId } from '@cluster/interface'
+import type { Block, BlockRef, CidText } from '@cluster/interface'
 import { array, bool, bytesView, type Codec, field, mapped, nullable, struct, text, uint } from '@cluster/msgpack'
-import { maybePeerId, requiredCid } from '@cluster/rpc'
+import { requiredCid } from '@cluster/rpc'
 
 /** Maximum number of blocks in a batch, and in a query for missing blocks. */
 export const BATCH_BLOCKS = 1_024
@@ -25,21 +25,14 @@ export interface BeginUpload {
   readonly bytesMax: number
   /** Makes the peer read all its copies of the blocks, even those verified recently. */
   readonly verifies?: boolean | undefined
-  /** The destination from whose IPFS node this peer could fetch the batches. */
-  readonly source?: PeerId | undefined
 }
-
-/** How a peer takes batches: from the caller, or also by fetching. */
-export type BatchSupport = 'push' | 'fetch'
 
 export interface BatchHeader {
   readonly upload: string
-  /** All blocks of the batch, including those that do not follow. */
+  /** All blocks of the batch, including those that do not follow, which IPFS must already have. */
   readonly blocks: readonly BlockRef[]
   /** The bytes that are expected after this batch, or 0 if that is unknown. */
   readonly restBytes?: number
-  /** Set if no block follows, and IPFS is to fetch them. Otherwise it must already have those that do not follow. */
-  readonly fetches?: boolean
 }
 
 /** A batch is its header, followed by any number of its blocks. */
@@ -60,14 +53,14 @@ export const beginUpload: Codec<BeginUpload> = mapped(
     upload: field('u', text()),
     key: field('k', text()),
     bytesMax: field('m', uint()),
-    source: field('s', maybePeerId()),
     trusts: field('t', bool()),
   }),
   ({ trusts, ...fields }): BeginUpload => ({ ...fields, verifies: !trusts }),
-  ({ upload, key, bytesMax, source, verifies }) => ({ upload, key, bytesMax, source, trusts: !verifies }),
+  ({ upload, key, bytesMax, verifies }) => ({ upload, key, bytesMax, trusts: !verifies }),
 )
 
-export const batchSupport = mapped(text(), (value): BatchSupport => (value === 'fetch' ? value : 'push'), String)
+/** The reply to `Upload.Begin`. With any other than `push`, release 1.3.0 would leave it to this peer to fetch the blocks. */
+export const batchSupport = mapped(text(), () => 'push' as const, String)
 
 const block = struct('ugorji', { cid: field('c', requiredCid()), data: field('d', bytesView({ isImmutable: true })) })
 
@@ -86,10 +79,9 @@ const batchHeader = mapped(
     upload: field('u', text()),
     blocks: field('b', blockRefs),
     restBytes: field('r', uint()),
-    fetches: field('f', bool()),
   }),
   (fields): BatchHeader => fields,
-  ({ upload, blocks, restBytes = 0, fetches = false }) => ({ upload, blocks, restBytes, fetches }),
+  ({ upload, blocks, restBytes = 0 }) => ({ upload, blocks, restBytes }),
 )
 
 export const batchMessage: Codec<BatchMessage> = struct('ugorji', {

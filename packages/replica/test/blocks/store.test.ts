@@ -88,7 +88,6 @@ class Peer {
         uploads: { admit: (_, __, write) => write(() => {}), recovered: () => {}, end: () => {} },
       },
       ledger: new Ledger(this.ledger),
-      links: { reaches: async () => false },
       state,
       operations,
       policy: { catchUp: () => (this.hasLeader ? Promise.resolve() : Promise.reject(new Error('no leader'))) },

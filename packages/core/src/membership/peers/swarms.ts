@@ -6,7 +6,7 @@ import { decodePing } from './identity.ts'
 
 export interface SwarmLinksDeps {
   self: PeerId
-  ipfs: Pick<IpfsPort, 'connectSwarms' | 'releaseSwarms' | 'swarmPeers' | 'askedPeers'>
+  ipfs: Pick<IpfsPort, 'connectSwarms' | 'releaseSwarms' | 'askedPeers'>
   monitor: Pick<Monitor, 'latest' | 'onMetric'>
   members: () => readonly PeerId[]
   /** By default all members are trusted. */
@@ -104,15 +104,6 @@ export class SwarmLinks {
     if (pending === undefined) return false
     await within(clock, CONNECT_WAIT_MS, options, () => pending).catch(failed)
     return true
-  }
-
-  /** Links to the node of a member, and returns whether IPFS is connected to it. */
-  async reaches(peer: PeerId, options: AbortOptions): Promise<boolean> {
-    const { ipfs, monitor } = this.#deps
-    await this.connectTo(peer, options)
-    const ping = monitor.latest('ping').find((metric) => metric.peer === peer)
-    const node = ping && decodePing(ping.value).ipfsId
-    return node !== undefined && (await ipfs.swarmPeers(options).catch((): readonly PeerId[] => [])).includes(node)
   }
 
   #permanent(): readonly PeerId[] {

@@ -62,10 +62,7 @@ export class DestinationSet {
     this.#terms = terms
     this.#chosen = peers
     const lease = this.#newLease()
-    // The first destination is the source of the others. This peer makes the best one, since it needs no network.
-    const own = peers.filter((peer) => peer === deps.self)
-    for (const peer of new Set([...own, ...peers, ...(terms.fallback ?? [])]))
-      this.all.push(new Destination(deps, peer, lease, this.all[0]))
+    for (const peer of new Set([...peers, ...(terms.fallback ?? [])])) this.all.push(new Destination(deps, peer, lease))
   }
 
   /** The peers that were chosen for the pin so far, including those that have failed. */

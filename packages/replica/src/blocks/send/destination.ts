@@ -18,10 +18,6 @@ const WINDOW = 3
 const RENEWAL_MS = 20_000
 /** A lease lasts at least a minute after its last call, also across a restart, so for this long it needs no confirmation. */
 const CERTAIN_MS = 30_000
-/** Kubo writes each fetched block on its own, so smaller blocks are faster to send. */
-const FETCHED_BLOCK_BYTES = 64 * 1024
-/** After this long, a destination stops waiting for its source, and is sent the rest of the upload. */
-const SOURCE_WAIT_MS = 10_000
 const TAKE_BLOCKS = 'take the blocks of adds'
 
 export interface Batch {
@@ -51,22 +47,17 @@ export class Destination {
   readonly #running = new Set<Promise<unknown>>()
   /** Undefined until the first call. A peer without batches, such as a Go peer, takes a stream and has no lease. */
   #route: 'lease' | 'stream' | undefined
-  /** The destination from whose IPFS node this one fetches, for as long as that works. */
-  #source: Destination | undefined
-  /** Whether the peer has stored a batch under its lease. */
-  readonly #stored = new WeakMap<Batch, Promise<boolean>>()
   #stream: Channel<Borrowed> | undefined
   #certainUntil = Number.NEGATIVE_INFINITY
   #renewedAt = Number.NEGATIVE_INFINITY
   /** Set by `complete`, for which the peer may use an earlier pin instead of the lease. */
   #mayRelyOnPin = false
 
-  constructor(deps: SendDeps, peer: PeerId, terms: BeginUpload, source?: Destination) {
+  constructor(deps: SendDeps, peer: PeerId, terms: BeginUpload) {
     this.#deps = deps
     this.peer = peer
     this.#store = storeOn(deps, peer)
-    this.#terms = { ...terms, source: source?.peer }
-    this.#source = source
+    this.#terms = terms
     this.movedAt = deps.clock.monotonic()
   }
 
@@ -86,17 +77,12 @@ export class Destination {
     if (this.#route === 'stream') await this.#sendToStream(blocks)
   }
 
-  /** Resolves when there is room for the next batch. An empty one only begins the lease. Call it on the source first. */
+  /** Resolves when there is room for the next batch. An empty one only begins the lease. */
   async send(batch: Batch): Promise<void> {
-    const stored = Promise.withResolvers<boolean>()
-    this.#stored.set(batch, stored.promise)
     await this.#open(() => this.#store.beginUpload(this.#terms, this.#call))
     if (batch.blocks.length === 0) return
-    if (this.#route === 'stream') {
-      stored.resolve(false)
-      return this.#sendToStream(batch.blocks)
-    }
-    stored.resolve(this.#run(() => this.#deliver(batch)).then(() => this.failure === undefined))
+    if (this.#route === 'stream') return this.#sendToStream(batch.blocks)
+    void this.#run(() => this.#deliver(batch))
     while (this.#running.size >= WINDOW) await Promise.race(this.#running)
   }
 
@@ -175,9 +161,7 @@ export class Destination {
     if (this.#route !== undefined) return
     this.#route = 'lease'
     await this.#run(async () => {
-      const reply = await begin()
-      if (reply !== 'fetch') this.#source = undefined
-      if (reply === 'stream') this.#route = 'stream'
+      if ((await begin()) === 'stream') this.#route = 'stream'
     })
   }
 
@@ -197,36 +181,19 @@ export class Destination {
     this.movedAt = this.#deps.clock.monotonic()
   }
 
-  /** Sends as few blocks as it can: none if the peer can fetch them, or else those that it lacks, or else all. */
+  /** Sends the blocks that the peer lacks. */
   async #deliver(batch: Batch): Promise<void> {
     const { blocks, areMissing } = batch
     using _ = borrowBlocks(blocks)
-    const fetches = await this.#canFetch(batch)
-    if (fetches && (await isFound(this.#storeBatch({ ...batch, fetches }, [], this.#call)))) return
-    const missing = areMissing && !fetches ? blocks : await this.missingOf(blocks, this.#call)
-    if (fetches && missing.length > blocks.length / 2) this.#source = undefined
+    const missing = areMissing ? blocks : await this.missingOf(blocks, this.#call)
     // A collection may have deleted a block since the query.
     if (missing.length < blocks.length && (await isFound(this.#storeBatch(batch, missing, this.#call)))) return
     await this.#storeBatch(batch, blocks, this.#call)
   }
 
-  /** Waits until the source has stored a batch that is worth fetching. */
-  async #canFetch(batch: Batch): Promise<boolean> {
-    const stored = this.#source === undefined ? undefined : this.#source.#stored.get(batch)
-    if (stored === undefined || bytesOf(batch.blocks) < batch.blocks.length * FETCHED_BLOCK_BYTES) return false
-    if (!(await within(this.#deps.clock, SOURCE_WAIT_MS, this.#call, () => stored).catch(() => false)))
-      this.#source = undefined
-    this.#moved()
-    return this.#source !== undefined
-  }
-
-  #storeBatch(
-    batch: Omit<Batch, 'areMissing'> & { readonly fetches?: boolean },
-    sent: readonly Block[],
-    options: AbortOptions,
-  ): Promise<void> {
-    const { blocks, restBytes, fetches = false } = batch
-    const header = { upload: this.#terms.upload, blocks: refsOf(blocks), restBytes, fetches }
+  #storeBatch(batch: Omit<Batch, 'areMissing'>, sent: readonly Block[], options: AbortOptions): Promise<void> {
+    const { blocks, restBytes } = batch
+    const header = { upload: this.#terms.upload, blocks: refsOf(blocks), restBytes }
     return this.#store.storeBatch(this.#messages(header, sent), { ...options, isHashed: this.peer === this.#deps.self })
   }
 

@@ -8,7 +8,6 @@ import {
   type HoldNode,
   IpfsPinStatus,
   isClusterError,
-  type PeerId,
   type ReadAhead,
   type StateChange,
 } from '@cluster/interface'
@@ -18,7 +17,6 @@ import {
   BATCH_BYTES,
   type BatchHeader,
   type BatchMessage,
-  type BatchSupport,
   type BeginUpload,
   type CompleteDags,
   type EndUpload,
@@ -38,15 +36,7 @@ import { WriteGate } from './gate.ts'
 import { LeaseNodes, type LeaseNodesDeps } from './lease-nodes.ts'
 import { type Lease, Leases, type LeasesDeps, plainTerms } from './leases.ts'
 import { refsOf, StoredCopies } from './stored-copies.ts'
-import {
-  type Batch,
-  fetchBatch,
-  fetchDags,
-  type WholeBatch,
-  type WriterDeps,
-  writeBatches,
-  writeGroup,
-} from './writer.ts'
+import { type Batch, fetchDags, type WholeBatch, type WriterDeps, writeBatches, writeGroup } from './writer.ts'
 
 /** An upload of more blocks shares its write with no other. */
 const SHARED_BLOCKS = 64
@@ -68,7 +58,6 @@ export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
   readonly workers: Workers
   readonly verified: VerifiedBlocks
   readonly reader: Pick<BlockReader, 'forPinning'>
-  readonly links: { reaches(peer: PeerId, options: AbortOptions): Promise<boolean> }
   readonly policy: { catchUp(options: AbortOptions): Promise<void> }
   readonly capacity: WriterDeps['capacity'] & {
     readonly uploads: Pick<UploadRoom, 'admit' | 'recovered' | 'end'>
@@ -136,11 +125,9 @@ export class BlockStore {
     return this.#deps.copies.states(blocks, options)
   }
 
-  /** Returns whether the sender is to push the blocks, or this peer's IPFS node fetches them from `source`. */
-  async beginUpload({ source, ...terms }: BeginUpload, options: AbortOptions = {}): Promise<BatchSupport> {
-    const { ipfs, links } = this.#deps
+  async beginUpload(terms: BeginUpload, _options?: AbortOptions): Promise<'push'> {
     this.#begin(terms, { isShort: false })
-    return source !== undefined && ipfs.fetchesUploads() && (await links.reaches(source, options)) ? 'fetch' : 'push'
+    return 'push'
   }
 
   /**
@@ -209,10 +196,7 @@ export class BlockStore {
       else links.push(parseCid(root))
     }
     using members = this.#deps.reader.forPinning(undefined, () => [], options)
-    return (
-      links.length === 0 ||
-      (await fetchDags(this.#deps, lease, { links, bytesMax, members, isMostlyStored: true }, options))
-    )
+    return links.length === 0 || (await fetchDags(this.#deps, lease, { links, bytesMax, members }, options))
   }
 
   /** Has IPFS fetch the DAGs of several pins as one, and leases them until the result is disposed of. Undefined if that fails. */
@@ -322,7 +306,7 @@ export class BlockStore {
 
   /** Returns the blocks that have not arrived in time. */
   async #store(
-    { restBytes = 0, fetches, ...batch }: Batch & Pick<BatchHeader, 'restBytes' | 'fetches'>,
+    { restBytes = 0, ...batch }: Batch & Pick<BatchHeader, 'restBytes'>,
     options: AbortOptions,
   ): Promise<readonly BlockRef[]> {
     const { leases, capacity } = this.#deps
@@ -333,7 +317,6 @@ export class BlockStore {
     try {
       await capacity.uploads.admit({ upload: lease.upload, blocks: refs, restBytes }, options, async (postpone) => {
         if (refs.length === 0) return
-        if (fetches) return fetchBatch(this.#deps, batch, options)
         if (isShared && !(blocks instanceof Arrivals)) return this.#groups.call({ ...batch, blocks }, options)
         late = await writeBatches(this.#deps, [batch], options)
         postpone(late)

@@ -28,8 +28,6 @@ import type { StoredCopies } from './stored-copies.ts'
  * sends them. Kubo would search the network for a missing one, and hold up every collection meanwhile.
  */
 const STALL_MS = 10_000
-/** Kubo loses a request for a block now and then, and repeats it only after 30 s. Sending the rest of a batch is cheap. */
-const BATCH_STALL_MS = 2_000
 /** What IPFS fetches by itself shows only in measurements of the disk. With less room, it gets only blocks that are counted. */
 const FETCH_ROOM = 1_000_000_000
 
@@ -128,25 +126,10 @@ export async function writeGroup(
   }
 }
 
-/** Has IPFS fetch the blocks of a batch. Throws CONTENT_NOT_HERE if the caller has to send them. */
-export async function fetchBatch(deps: Deps, { lease, refs }: Batch, options: AbortOptions): Promise<void> {
-  const fetch = { links: rawLinks(cidsOf(refs)), refs, bytesMax: Infinity, stallMs: BATCH_STALL_MS }
-  const found = await deps.copies.check(refs, { ...options, readsAll: lease.verifies })
-  // IPFS would not fetch a block of which it has a corrupt copy.
-  if (found.corrupt.size > 0 || !(await tryFetch(deps, lease, fetch, options)))
-    throw new ClusterError('CONTENT_NOT_HERE', { cid: refs[0]?.cid ?? '' })
-  for (const { cid } of refs) found.onStored(cid)
-}
-
 interface Fetch {
   readonly links: readonly CID[]
-  /** The blocks, if they are known. */
-  readonly refs?: readonly BlockRef[]
   readonly bytesMax: number
-  readonly stallMs?: number
   readonly members?: ReadAhead | undefined
-  /** Set if most blocks are probably stored, which makes an attempt worthwhile with little room too. */
-  readonly isMostlyStored?: boolean
 }
 
 /**
@@ -164,20 +147,19 @@ export async function fetchDags(deps: Deps, lease: Lease, fetch: Fetch, options:
 async function tryFetch(
   deps: Deps,
   lease: Lease,
-  { links, refs = [], bytesMax, stallMs = STALL_MS, members, isMostlyStored }: Fetch,
+  { links, bytesMax, members }: Fetch,
   options: AbortOptions,
 ): Promise<boolean | undefined> {
   const { ipfs, gate, capacity, clock } = deps
   if (ipfs.leaseProtection() !== 'pin') return false
   const roomAtStart = await capacity.room(options)
   const isTight = roomAtStart < FETCH_ROOM
-  if (isTight && !isMostlyStored) return false
   const attempt = async (closing: AbortSignal): Promise<boolean | undefined> => {
-    using stall = new Deadline(clock, stallMs, options)
+    using stall = new Deadline(clock, STALL_MS, options)
     const full = new AbortController()
     const signal = AbortSignal.any([stall.signal, full.signal, closing])
     const fetch = async (addNode: AddNode) => {
-      const node = await addNode([{ lease, refs }], links)
+      const node = await addNode([{ lease, refs: [] }], links)
       await ipfs.blockPut(each([node]), { signal })
       await ipfs.pin(pinOf(node.cid), {
         signal,
