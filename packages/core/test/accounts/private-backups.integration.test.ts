@@ -4,7 +4,7 @@ import { PINSET_BACKUP, PinKey, PUBLIC_BACKUPS, pinOf } from '@cluster/interface
 import { eventually } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { LibraryPeer } from '../support/library-peer.ts'
-import { ALL, cidsOf } from './support.ts'
+import { ALL, account, cidsOf, once } from './support.ts'
 
 const REFUSED = { code: 'BACKUPS_EXPOSED' }
 
@@ -94,6 +94,16 @@ it.each(BACKUPS)(
     expect(session.peers.storagePeers()).toHaveLength(2)
   },
 )
+
+it('objects are written while a private member is down, and keep it from returning with a public node', async () => {
+  const [first, , third] = await LibraryPeer.three()
+  await recorded(first, third, 'private')
+  const { buckets } = await account(first.running.cluster, 'alice')
+  await third.stop()
+  await buckets.create('photos')
+  await buckets.put({ bucket: 'photos', key: 'a' }, { chunks: once('one'), digests: () => ({ etag: '1' }) })
+  await expect(restart(third, 'public')).rejects.toThrow('this cluster has buckets')
+})
 
 it('a member that comes back with a public node does not start, with or without its data', async () => {
   const [first, , third] = await LibraryPeer.three()
