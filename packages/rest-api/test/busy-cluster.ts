@@ -94,13 +94,16 @@ export const requestOf = ({ method, path, body }: Route): RawRequest => ({
     .replace(/^\/sites$/, method === 'GET' ? '$&' : `$&?host=example.org${method === 'POST' ? '&name=site' : ''}`)
     .replace('/sites/grants', '$&?host=example.org&account=acme')
     .replace(/^\/denylist$/, method === 'GET' ? '$&' : `$&?path=${CID}`)
+    .replace(/:bucket\/(object|content)$/, '$&?key=a')
+    .replace(':bucket', 'photos')
     .replace(':account', ACCOUNT.name)
     .replace(':id', INVITATION.id)
     .replace(':hash', CID),
   ...(body !== undefined && { body: JSON_BODIES[path] ?? BODIES[body] }),
 })
-export const headersOf = ({ body }: Route, accept: string): [string, string][] => [
+export const headersOf = ({ body, path }: Route, accept: string): [string, string][] => [
   ['Accept', accept],
+  ...(path.includes(':bucket') ? [['X-Cluster-Account', ACCOUNT.name] as [string, string]] : []),
   ...(body === 'multipart' ? [['Content-Type', 'multipart/form-data; boundary=b'] as [string, string]] : []),
   ...(body === 'frames' ? [['Content-Type', UPLOAD_TYPE] as [string, string]] : []),
 ]

@@ -18,12 +18,17 @@ import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf } from '../src/pins.ts'
+import { freePorts } from '../src/ports.ts'
 import { startRelay } from '../src/relay.ts'
+import { sdkFor } from '../src/s3-clients.ts'
 
 /** Appears in all names, metadata and content of the victim and of the administrator. */
 const SECRET = 'confidential'
 /** The name of the last pin in each account, where the reading of an event stream stops. */
 const LAST = 'last-event'
+
+/** Unlike the secret, a refusal may repeat these names. */
+const [BUCKET, KEY] = ['photos', 'object']
 
 /** What a request aims at. */
 interface Target {
@@ -37,6 +42,8 @@ interface Target {
   readonly host: string
   /** The ID of a token. */
   readonly token: string
+  /** It has an object with the key `KEY`. */
+  readonly bucket: string
 }
 
 interface Attempt {
@@ -86,7 +93,7 @@ function frames(): Blob {
 
 function restAttempt(
   { method, path, body, query }: Route,
-  { cid, request, operation, name, host, token }: Target,
+  { cid, request, operation, name, host, token, bucket }: Target,
 ): Attempt {
   const [, resource = ''] = path.split('/')
   const ids = { requests: request, tokens: token, invitations: '0123456789abcdef' }
@@ -98,6 +105,7 @@ function restAttempt(
     ':operation': operation,
     ':name': name,
     ':account': 'victim',
+    ':bucket': bucket,
   }
   const json: Readonly<Record<string, object>> = {
     blocks: { blocks: [{ cid, size: 1 }] },
@@ -120,6 +128,7 @@ function restAttempt(
     path: `/ipfs/${cid}`,
     since: firstIndex,
     force: true,
+    key: KEY,
     ...(resource === 'sites' && { name, host: method === 'POST' ? `www.${host}` : host, account: 'victim' }),
   }
   const search = query.flatMap(({ name }) => (name in parameters ? [`${name}=${parameters[name]}`] : []))
@@ -256,7 +265,21 @@ async function newTarget(): Promise<Target> {
   for (const granted of [host, `www.${host}`]) await adminOf(peer).grantHost(granted, 'victim')
   await client.setSite({ name: SECRET, host })
   const { id: token } = await adminOf(peer).createToken({ account: 'victim', scopes: ['read'], label: SECRET })
-  return { token, cid, version, operation, request: requests[0]?.id ?? '', name: `site-${made}`, host }
+  return { token, cid, version, operation, request: requests[0]?.id ?? '', name: `site-${made}`, host, bucket: BUCKET }
+}
+
+/** Gives the victim a secret in the name of a bucket, in a key, in metadata and in content. */
+async function putObjects(url: string): Promise<void> {
+  await peer.ctlOk('--force-http', '--basic-auth', `${ADMIN.user}:${ADMIN.password}`, 'public-backups', 'allow')
+  const { accessKeyId, secretAccessKey } = await adminOf(peer).createS3Key({
+    account: 'victim',
+    scopes: ACCOUNT_SCOPES,
+  })
+  tokens.set('S3 secret', secretAccessKey)
+  const s3 = sdkFor({ url, key: { accessKeyId, secretAccessKey } })
+  for (const Bucket of [BUCKET, SECRET]) await s3.createBucket({ Bucket })
+  for (const Key of [KEY, SECRET]) await s3.putObject({ Bucket: BUCKET, Key, Body: SECRET, Metadata: { note: SECRET } })
+  s3.destroy()
 }
 
 const without = (...scopes: readonly string[]): readonly Scope[] =>
@@ -280,7 +303,8 @@ beforeAll(async () => {
   kubo = await FakeKubo.start({ everythingExists: true })
   cluster = await TestCluster.create()
   peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
-  await peer.configure(WITH_ADMIN)
+  const [s3Port] = await freePorts(1)
+  await peer.configure({ ...WITH_ADMIN, 'api.s3.http_listen_multiaddress': `/ip4/127.0.0.1/tcp/${s3Port}` })
   await cluster.startFixed()
   const admin = adminOf(peer)
   for (const account of ['victim', 'intruder']) tokens.set(account, await newAccount(peer, account))
@@ -301,6 +325,7 @@ beforeAll(async () => {
   victim = await newTarget()
   await startSharing(adminOf(peer, 'victim'), victim.cid)
   await eventually(async () => expect(await adminOf(peer).shares()).toHaveLength(1))
+  await putObjects(`http://127.0.0.1:${s3Port}`)
   await admin.pin(victim.cid, { name: SECRET })
   await admin.blockPath(cidOf('blocked'), { reason: SECRET })
   await admin.pin(cidOf('only the administrator'), { name: SECRET })
@@ -325,7 +350,7 @@ describe('without the right credentials, nothing is revealed or changed', () => 
     const { access, isRead } = route
     const before = await backup()
     const refusals = [
-      ...['nobody', 'expired', 'revoked'].map((who) => [who, 401] as const),
+      ...['nobody', 'expired', 'revoked', 'S3 secret'].map((who) => [who, 401] as const),
       access === 'upload' ? (['administrator', 401] as const) : (['uploader', 403] as const),
       ['suspended', route.title.endsWith('/logout') ? 204 : 403] as const,
       ...NEEDED[access].map((missing) => [`without ${missing}`, 403] as const),
@@ -426,6 +451,7 @@ describe("another account cannot tell the victim's data from data that does not 
       token: unused(victim.token),
       name: 'absent',
       host: 'absent.example',
+      bucket: 'absent',
     }
     const [seen, expected] = [await send(route, victim, 'intruder'), await send(route, absent, 'intruder')]
     expect([seen.status, seen.code], seen.body).toEqual([expected.status, expected.code])

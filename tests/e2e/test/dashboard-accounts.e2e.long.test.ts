@@ -9,6 +9,9 @@ import { TestCluster } from '../src/cluster.ts'
 import { expectImage, PNG } from '../src/images.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf } from '../src/pins.ts'
+import { freePorts } from '../src/ports.ts'
+import { sdkFor } from '../src/s3-clients.ts'
+import { keyIn } from '../src/s3-cluster.ts'
 
 const ADMIN = { user: 'root', password: 'correct horse' }
 const NOTES = Buffer.from('some notes')
@@ -57,6 +60,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
   /** Uses a phone in dark mode. */
   let alice: typeof admin
   let token = ''
+  let s3Port: number | undefined
   const faults: string[] = []
 
   const open = ({ page }: typeof admin, path: string) => page.goto(`${peer.restUrl}/ui/#/${path}`)
@@ -70,7 +74,11 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
   beforeAll(async () => {
     cluster = await TestCluster.create()
     peer = await cluster.addPeer()
-    await peer.configure({ 'api.restapi.basic_auth_credentials': { [ADMIN.user]: ADMIN.password } })
+    ;[s3Port] = await freePorts(1)
+    await peer.configure({
+      'api.restapi.basic_auth_credentials': { [ADMIN.user]: ADMIN.password },
+      'api.s3.http_listen_multiaddress': `/ip4/127.0.0.1/tcp/${s3Port}`,
+    })
     ;[, browser] = await Promise.all([cluster.startFixed(), openBrowser()])
     api = createClient({ host: peer.restUrl, auth: ADMIN })
     admin = userOf(await browser.newPage({ viewport: { width: 1280, height: 900 } }), faults)
@@ -349,6 +357,47 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await admin.page.locator('.notice', { hasText: 'Removed alice.' }).getByRole('button', { name: 'Undo' }).click()
     await admin.see('Restored alice.')
     expect((await api.account('alice')).usage.pins).toBe(27)
+  })
+
+  it("creates an S3 key, and shows its objects by folder and page, but not among the administrator's pins", async () => {
+    await api.createAccount('bob')
+    await open(admin, 'accounts/bob')
+    await admin.press('Create S3 key')
+    await admin.confirm('Create S3 key')
+    const command = String(await admin.dialog.getByText(/^export AWS/).textContent())
+    const key = keyIn(command.split(' ').slice(1).join('\n'))
+    await admin.confirm('Done')
+    await admin.see(`S3 key ${key.accessKeyId}`)
+    expect(await admin.page.content()).not.toContain(key.secretAccessKey)
+    const s3 = sdkFor({ url: `http://127.0.0.1:${s3Port}`, key })
+    await s3.createBucket({ Bucket: 'photos' })
+    const keys = ['<b>?#%.txt', ...Array.from({ length: 101 }, (_, n) => `2026 ?#/${1_000 + n}.jpg`)]
+    await Promise.all(keys.map((Key) => s3.putObject({ Bucket: 'photos', Key, Body: Key })))
+    s3.destroy()
+
+    await open(admin, 'pins')
+    await admin.page.reload()
+    await admin.see('The objects of the S3 API are in')
+    await admin.see(/^\d\d pins$/)
+    await admin.follow('List their pins too')
+    await admin.see(/^1\d\d pins$/)
+    await admin.follow('Buckets')
+    await admin.row('photos').getByText('102 objects').waitFor()
+    await admin.follow('photos')
+    await admin.follow('2026 ?#')
+    await admin.see('1099.jpg')
+    await admin.press('Next')
+    await admin.see('1100.jpg')
+    await admin.checkLayout()
+
+    await alice.press('Menu')
+    await alice.press('Log out')
+    await logIn((await api.createToken({ account: 'bob', scopes: ['read'] })).token)
+    await alice.follow('Buckets')
+    await alice.follow('photos')
+    const [download] = await Promise.all([alice.page.waitForEvent('download'), alice.follow('<b>?#%.txt')])
+    expect(readFileSync(await download.path(), 'utf8')).toBe('<b>?#%.txt')
+    await alice.checkLayout()
   })
 
   it('says why a cluster cannot have accounts', async () => {

@@ -1,7 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { ClusterError, type IpfsConnector } from '@cluster/interface'
+import { Readable } from 'node:stream'
+import { type ClusterApi, ClusterError, type IpfsConnector, type ObjectName } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { createRestServer, restApiConfig } from '@cluster/rest-api'
 import { SeededRandom, settle, VirtualClock } from '@cluster/testkit'
@@ -18,7 +19,7 @@ import { peerIdAt } from '../../../../packages/core/test/support/world.ts'
 import { DagIpfs } from '../../../../packages/replica/test/support/dag-ipfs.ts'
 import { FakeIpfs } from '../../../../packages/replica/test/support/fake-ipfs.ts'
 import { pause, systemClock, unlessAborted } from '../../../../packages/runtime/src/index.ts'
-import { ADMIN } from '../accounts.ts'
+import { ACCOUNT_SCOPES, ADMIN } from '../accounts.ts'
 import { cidOf } from '../pins.ts'
 import { MemoryHttp } from './memory-http.ts'
 import { GATEWAY, type Member, type Outage, type ThreePeers } from './peers.ts'
@@ -32,6 +33,7 @@ const SEARCH_MS = 1_000
 
 interface MemoryMember extends Member {
   readonly node: DagIpfs
+  readonly cluster: ClusterApi
   stop(): Promise<void>
 }
 
@@ -114,6 +116,13 @@ export class MemoryPeers implements ThreePeers {
     return cidOf(text)
   }
 
+  async putObject(through: Member, account: string, name: ObjectName, text: string): Promise<void> {
+    const view = this.members.find((each) => each === through)?.cluster.viewOf(account, ACCOUNT_SCOPES)
+    if (view === undefined) throw new Error(`${through.name} is not a member`)
+    await view.buckets.create(name.bucket)
+    await view.buckets.put(name, { chunks: Readable.from([Buffer.from(text)]), digests: () => ({ etag: 'etag' }) })
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     try {
       await this.run(() => Promise.all(this.members.map((member) => member.stop())))
@@ -178,7 +187,15 @@ export class MemoryPeers implements ThreePeers {
       await peer.stop()
       this.#network.detach(endpoint)
     }
-    return { id, name, restUrl, node, holds: async (cid) => node.has(cid), stop: () => (stopped ??= stop()) }
+    return {
+      id,
+      name,
+      restUrl,
+      node,
+      cluster: peer.cluster,
+      holds: async (cid) => node.has(cid),
+      stop: () => (stopped ??= stop()),
+    }
   }
 
   /** Adds to the fake that it searches the network when its peer allows it, and that no call works while it is away. */

@@ -1,3 +1,4 @@
+import type { ObjectName } from '@cluster/interface'
 import { createClient, type RestClient } from '@cluster/rest-api/client'
 import { ADMIN } from '../accounts.ts'
 
@@ -28,6 +29,8 @@ export interface ThreePeers extends AsyncDisposable {
   begin(outage: Outage, member: Member): Promise<void>
   /** Stores a raw block where only a search of the IPFS network finds it, and returns its CID. */
   provide?(text: string): string
+  /** Stores a text as an object, and creates its bucket, as an S3 client would. */
+  putObject?(through: Member, account: string, name: ObjectName, text: string): Promise<void>
 }
 
 export const clientOf = ({ restUrl }: Member): RestClient => createClient({ host: restUrl, auth: ADMIN })

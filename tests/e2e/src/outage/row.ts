@@ -18,6 +18,8 @@ export interface Row {
   readonly given?: readonly string[]
   /** The text of `$OUT`, for a command that reads a file. */
   readonly input?: string
+  /** Gives the account `$NAME` the object `s3://photos/a/b` with the text `$NAME`, after `given`. Only in memory. */
+  readonly hasObject?: true
   readonly line: string
   /** `$OUTPUT` is the first word of the output, for what follows. */
   readonly prints?: string | readonly string[]

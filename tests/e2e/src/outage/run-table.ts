@@ -123,6 +123,7 @@ async function runRow(scene: Scene, row: Row, name: string): Promise<void> {
     const stdout = await ctlOk(here, wordsOf(line))
     if (key !== undefined) variables[key] = firstWord(stdout)
   }
+  if (row.hasObject) await peers.putObject?.(other, name, { bucket: 'photos', key: 'a/b' }, name)
   if (row.input !== undefined) await writeFile(expand('$OUT'), expand(row.input))
   try {
     const startedAt = peers.now()

@@ -11,6 +11,7 @@ const SITE = 'publish --name $NAME $DIR'
 const ACCOUNT = 'accounts create $NAME'
 const TOKEN = 'TOKEN=tokens create $NAME --label laptop'
 const REQUEST = '--account $NAME pin add --name photo $EVERYWHERE'
+const OBJECT = { given: [ACCOUNT], hasObject: true, only: 'in memory' } as const
 const WAIT = '--wait --wait-timeout 20s'
 const PEER_IS_DOWN = ['stopped', 'unreachable'] as const
 
@@ -239,6 +240,13 @@ export const TABLE: Readonly<Record<string, readonly Row[]>> = {
       line: 'requests rm $ID',
       effect: { line: '--account $NAME requests ls', lacks: '$ID' },
     },
+  ],
+  // The rows that read objects are here, since they need an account.
+  'buckets:ls': [
+    { given: [ACCOUNT], line: 'buckets ls', only: 'with daemons' },
+    { ...OBJECT, line: 'buckets ls', prints: 'photos | $NAME | 1 object' },
+    { ...OBJECT, line: '--account $NAME ls s3://photos/a', prints: 'file * b' },
+    { ...OBJECT, line: '--account $NAME get --output $OUT s3://photos/a/b', writes: '$NAME' },
   ],
   'sites:grant': [
     {
