@@ -41,7 +41,7 @@ const DIFFERENT: Readonly<Record<string, Json | undefined>> = {
 
 async function writtenBy(ipfs: string, consensus: string): Promise<JsonObject> {
   const folder = temporaryFolder()
-  const env = { CLUSTER_GATEWAY_DOMAINS: 'localhost' }
+  const env = { CLUSTER_GATEWAY_DOMAINS: 'localhost', CLUSTER_S3_DOMAINS: 'localhost' }
   await initialise({
     session: { folder, env, force: false, logger: new MemoryLogger() },
     ...{
