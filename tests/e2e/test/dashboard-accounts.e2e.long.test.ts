@@ -390,8 +390,8 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await admin.see('1100.jpg')
     await admin.checkLayout()
 
-    await alice.press('Menu')
-    await alice.press('Log out')
+    // Her token has ended with her account.
+    await alice.page.reload()
     await logIn((await api.createToken({ account: 'bob', scopes: ['read'] })).token)
     await alice.follow('Buckets')
     await alice.follow('photos')
