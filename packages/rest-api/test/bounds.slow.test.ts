@@ -45,7 +45,8 @@ describe('an endless request body does not block the response', () => {
       socket.on('data', (bytes) => {
         response += bytes
       })
-      socket.write(`${method} ${path} HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n`)
+      const account = route.path.includes(':bucket') ? 'X-Cluster-Account: acme\r\n' : ''
+      socket.write(`${method} ${path} HTTP/1.1\r\nHost: x\r\n${account}Transfer-Encoding: chunked\r\n\r\n`)
       const sending = sendWithoutEnd(socket)
       await eventually(() => response.includes('\r\n\r\n'), { intervalMs: 5 })
       // Lists, and routes that change the cluster, read the body to detect options that belong in the query. They therefore
