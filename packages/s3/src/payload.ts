@@ -9,7 +9,7 @@ import { AwsChunkedDecoder } from './aws-chunked.ts'
 import { type Algorithm, badDigest, claimedAlgorithm, createDigester, type Hashers, headerOf } from './checksums.ts'
 import { quoted, S3Error } from './errors.ts'
 import { type Fields, integerIn, type S3Request } from './request.ts'
-import { decodeXml, XML_BYTES_MAX } from './xml.ts'
+import { decodeXmlInTurn, XML_BYTES_MAX } from './xml.ts'
 
 /** As in S3. It is shorter than the limit of all uploads, whose error a client would not retry. */
 const STALL_MS = 20_000
@@ -91,7 +91,7 @@ export class Payload {
       checkSize(size)
       pieces.push(chunk)
     }
-    return size === 0 ? undefined : decodeXml(Buffer.concat(pieces), root)
+    return size === 0 ? undefined : decodeXmlInTurn(this.#deps.clock, Buffer.concat(pieces), root)
   }
 
   /** Ignores the rest. Many clients read a refusal only once they have sent their whole request. */

@@ -1,11 +1,14 @@
-import { errorText } from '@cluster/interface'
+import { type Clock, errorText } from '@cluster/interface'
+import { pause, Semaphore } from '@cluster/runtime'
 import { parseXml, XmlElement } from '@rgrove/parse-xml'
 import Builder from 'fast-xml-builder'
 import { notImplemented, quoted, S3Error } from './errors.ts'
 
 export const XML_BYTES_MAX = 4 << 20
-/** Bounds the time for which parsing blocks the event loop. A list of 10,000 parts with checksums has 80,000 tags. */
-const TAGS_MAX = 200_000
+/** Tags, entities and attributes. It bounds the time of parsing. A list of 10,000 parts with checksums has 120,000. */
+const MARKUP_MAX = 200_000
+/** A larger body waits for its turn. */
+const QUICK_BYTES = 64 << 10
 
 export const XML_DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n'
 const NAMESPACE = 'http://s3.amazonaws.com/doc/2006-03-01/'
@@ -32,24 +35,35 @@ export const encodeXml = (root: string, fields: XmlFields): string =>
 
 export const malformedXml = (why: string): S3Error => new S3Error('MalformedXML', `the XML body is not valid: ${why}`)
 
-function hasTooManyTags(text: string): boolean {
-  let tags = 0
-  for (let at = text.indexOf('<'); at >= 0 && tags <= TAGS_MAX; at = text.indexOf('<', at + 1)) tags++
-  return tags > TAGS_MAX
-}
+const hasTooMuchMarkup = (text: string): boolean => !text.matchAll(/[<&=]/g).drop(MARKUP_MAX).next().done
 
 /** Returns the root element, which must have this name. The parser keeps white space, and expands no entities of a DTD. */
 export function decodeXml(bytes: Uint8Array, name: string): XmlElement {
   let root: XmlElement | null
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
-    if (hasTooManyTags(text)) throw new Error(`it has more than ${TAGS_MAX} tags`)
+    if (hasTooMuchMarkup(text)) throw new Error(`it has more than ${MARKUP_MAX} tags, entities and attributes`)
     root = parseXml(text).root
   } catch (err) {
     throw malformedXml(quoted(errorText(err).split('\n', 1)[0] ?? ''))
   }
   if (root?.name !== name) throw malformedXml(`its root must be <${name}>`)
   return root
+}
+
+const turns = new Semaphore(1)
+
+/** Like `decodeXml`. Large bodies take turns, with a rest after each, so that together they cannot cause an election. */
+export async function decodeXmlInTurn(clock: Clock, bytes: Uint8Array, name: string): Promise<XmlElement> {
+  if (bytes.length <= QUICK_BYTES) return decodeXml(bytes, name)
+  return turns.run(async () => {
+    const startedAt = clock.monotonic()
+    try {
+      return decodeXml(bytes, name)
+    } finally {
+      await pause(clock, clock.monotonic() - startedAt)
+    }
+  })
 }
 
 /** The child elements. One with another name may ask for something, so it is refused. */

@@ -73,6 +73,7 @@ describe('XML', () => {
     ['another root', '<Other/>', 'MalformedXML'],
     ['a repeated field', '<Object><Key>a</Key><Key>b</Key></Object>', 'MalformedXML'],
     ['endless nesting', '<Object>'.repeat(100_000), 'MalformedXML'],
+    ['too many entities', `<Object>${'&lt;'.repeat(200_000)}</Object>`, 'MalformedXML'],
     ['too many tags', `<Object>${'<Key/>'.repeat(200_000)}</Object>`, 'MalformedXML'],
     ['an unknown field', '<Object><Key>a</Key><Size>1</Size></Object>', 'NotImplemented'],
   ])('refuses %s', (_what, xml, code) => {
