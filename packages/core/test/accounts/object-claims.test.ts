@@ -77,6 +77,14 @@ it('the APIs for pins and requests neither show nor remove an object, but its CI
   expect(await contents(alice)).toEqual({ a: 'one' })
 })
 
+it('a gateway that serves all pins serves an object only once its account pins the CID', async () => {
+  const { cluster, alice } = await withBucket()
+  const { cid } = await put(alice, 'a', 'private')
+  await expect(run(cluster.gatewaySource.open(cid, {}))).rejects.toMatchObject({ code: 'CONTENT_NOT_FOUND' })
+  await run(alice.pin(pinOf(cid)))
+  await expect(run(cluster.gatewaySource.open(cid, {}))).resolves.toBeDefined()
+})
+
 it('the leader frees overwritten objects', async () => {
   const { cluster, alice } = await withBucket()
   await Promise.all(Array.from({ length: 20 }, (_, i) => put(alice, 'a', `text ${i}`)))

@@ -1,4 +1,4 @@
-import { type Clock, isRecord, type Pin, rulesOf, type StateReader } from '@cluster/interface'
+import { type Clock, holdsOnlyObjects, isRecord, type Pin, rulesOf, type StateReader } from '@cluster/interface'
 import { isPast, rootOwnersOf } from '@cluster/peer-kit'
 import type { BlockOwner } from '@cluster/peer-kit/rpc'
 import type { CID } from 'multiformats/cid'
@@ -25,7 +25,8 @@ export class ServedPins {
   ): Promise<Pin | undefined> {
     const { state, steadyClock } = this.#deps
     const pin = await state.get(cid)
-    if (pin === undefined || isPast(pin.expireAt, steadyClock)) return undefined
+    // An object is private, although whoever gets a presigned URL for a while learns its CID.
+    if (pin === undefined || isPast(pin.expireAt, steadyClock) || holdsOnlyObjects(pin)) return undefined
     if (!rulesOf(pin).isServed && !(includesRecords && isRecord(pin))) return undefined
     return isRoot || isRecursive(pin) ? pin : undefined
   }
