@@ -129,9 +129,10 @@ export function writeRefusal(
   const data = { bucket, key }
   const etag = tables.object(account, data)?.entry.etag
   if (etag === undefined) return ifMatch && { code: 'OBJECT_NOT_FOUND', data }
-  if ((ifMatch && !matches(ifMatch, etag)) || (ifNoneMatch && matches(ifNoneMatch, etag)))
-    return { code: 'CONDITION_FAILED', data }
-  return mayOverwrite ? undefined : { code: 'SCOPE_MISSING', data: { scope: 'unpin' } }
+  // The scope comes first, or else a key that can only add could test its guesses of an object's content.
+  if (!mayOverwrite && !ifNoneMatch?.includes('*')) return { code: 'SCOPE_MISSING', data: { scope: 'unpin' } }
+  const isMet = (!ifMatch || matches(ifMatch, etag)) && !(ifNoneMatch && matches(ifNoneMatch, etag))
+  return isMet ? undefined : { code: 'CONDITION_FAILED', data }
 }
 
 const matches = (etags: readonly string[], etag: string): boolean => etags.includes('*') || etags.includes(etag)

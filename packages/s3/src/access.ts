@@ -114,7 +114,13 @@ export class Access {
     } catch (err) {
       if (!mayBeOutdated(err)) throw err
       await this.#catchUp()
+    }
+    try {
       return this.#accounts.authenticateKey(accessKeyId)
+    } catch (err) {
+      // The signature has not been checked, and every presigned URL shows the ID of its key.
+      if (!isClusterError(err, 'ACCOUNT_SUSPENDED')) throw err
+      throw new S3Error('AccountProblem', 'the account of this key is suspended. Fix: ask an administrator')
     }
   }
 
