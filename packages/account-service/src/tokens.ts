@@ -3,6 +3,7 @@ import { scanTemporaryTokens, scanTokens, type TokenRecord } from '@cluster/acco
 import {
   type AbortOptions,
   type AccessToken,
+  badRequest,
   type ChangeOptions,
   ClusterError,
   type NewAccessToken,
@@ -117,6 +118,8 @@ export class Tokens implements TokenApi {
     // The secret is too short to match TOKEN, so it never passes for a bearer token.
     const { id, text: secret } = newCredential(20)
     const scopes = wanted.scopes.flatMap((scope) => (scope === 'admin' ? ACCOUNT_SCOPES : scope))
+    if (scopes.every((scope) => scope === 'pin'))
+      throw badRequest('an S3 key needs one of the scopes read, add and unpin')
     const key = await this.#add({ ...wanted, scopes }, { id, hash: hash('sha256', secret), secret }, options)
     return { ...key, accessKeyId: accessKeyIdOf(id), secretAccessKey: secret }
   }

@@ -104,7 +104,8 @@ export function s3ErrorOf(err: unknown): S3Error {
   if (err instanceof S3Error) return err
   if (!isClusterError(err)) return new S3Error('InternalError', "an unexpected error occurred: see the peer's log")
   const waitMs = isClusterError(err, 'RATE_LIMITED') ? err.data.retryAfterMs : undefined
-  return new S3Error(codeOf(err), `${err.message}. Fix: ${err.fix}`, {
+  const message = err.message.includes('. Fix: ') ? err.message : `${err.message}. Fix: ${err.fix}`
+  return new S3Error(codeOf(err), message, {
     'x-cluster-error': err.code,
     ...(waitMs !== undefined && { 'retry-after': String(Math.max(1, Math.ceil(waitMs / 1_000))) }),
   })

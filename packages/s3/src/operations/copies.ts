@@ -1,7 +1,7 @@
-import type { Body, ByteRange, StoredObject } from '@cluster/interface'
-import { type Algorithm, algorithmIn, checksumField, createDigester } from '../checksums.ts'
+import { type Body, type ByteRange, CHECKSUM_ALGORITHMS, type StoredObject } from '@cluster/interface'
+import { type Algorithm, algorithmIn, checksumField, createDigester, headerOf } from '../checksums.ts'
 import { conditionOf, notModifiedBy, preconditionFailed, quotedEtag } from '../conditions.ts'
-import { quoted, S3Error } from '../errors.ts'
+import { notImplemented, quoted, S3Error } from '../errors.ts'
 import { CID_HEADER, headersToStore } from '../object-headers.ts'
 import { checkName, checkVersion, fromHeaderBytes, nameInPath, oneOf, splitAtFirst } from '../request.ts'
 import { type Call, type Handler, xmlTime } from './call.ts'
@@ -53,6 +53,8 @@ export const object: Handler = async (call) => {
   const { buckets, name, headers, write } = call
   const replaces = oneOf(headers, 'x-amz-metadata-directive', ['COPY', 'REPLACE']) === 'REPLACE'
   const algorithm = algorithmIn(headers, 'x-amz-checksum-algorithm')
+  const claimed = CHECKSUM_ALGORITHMS.map(headerOf).find((header) => headers.has(header))
+  if (claimed !== undefined) throw notImplemented(`the header ${claimed} of CopyObject`)
   const source = await sourceOf(call)
   if (source.bucket === name.bucket && source.key === name.key && !replaces && algorithm === undefined)
     throw new S3Error(
