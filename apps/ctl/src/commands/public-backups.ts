@@ -3,13 +3,13 @@ import { RestError } from '@cluster/rest-api/client'
 import { BaseCommand } from './base-command.ts'
 
 export class PublicBackupsAllow extends BaseCommand {
-  static override summary = 'accept backups on nodes that serve strangers'
+  static override summary = 'accept backups and buckets on nodes that serve strangers'
   static override description = `
 Kubo, and an embedded node whose "network" is public, announce what they store and
-serve it to anyone. A cluster with such a node refuses "save", and a cluster with
-backups refuses such a peer. This command ends both refusals for the whole cluster,
-by adding the pin "${PUBLIC_BACKUPS.name}". Strangers can then read every backup
-that you have not encrypted.`
+serve it to anyone. A cluster with such a node refuses "save" and S3 buckets, and a
+cluster with backups or buckets refuses such a peer. This command ends these refusals
+for the whole cluster, by adding the pin "${PUBLIC_BACKUPS.name}". Strangers
+can then read every backup and every account's objects, unless they are encrypted.`
   static override strict = true
 
   async run(): Promise<void> {
@@ -28,8 +28,8 @@ that you have not encrypted.`
 export class PublicBackupsRefuse extends BaseCommand {
   static override summary = 'withdraw "public-backups allow"'
   static override description = `
-This restores the default. The backups that public nodes already have stay readable
-until you remove them.`
+This restores the default. The backups and objects that public nodes already have
+stay readable until you remove them.`
   static override strict = true
 
   async run(): Promise<void> {
