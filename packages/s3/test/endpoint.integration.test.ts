@@ -1,12 +1,19 @@
 import { hash } from 'node:crypto'
 import { once } from 'node:events'
+import { mkdtempDisposable, readFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { DeleteObjectsCommand, GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3'
 import { getSignedUrl } from '@aws-sdk/s3-request-presigner'
 import { CHECKSUM_ALGORITHMS, ClusterError } from '@cluster/interface'
+import { systemClock } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
+import { fastify } from 'fastify'
 import { expect, it } from 'vitest'
+import { s3 } from '../src/index.ts'
 import { toHeaderBytes } from '../src/request.ts'
+import { s3Section } from '../src/section.ts'
 import { CID, startEndpoint } from './support.ts'
 
 const Bucket = 'photos'
@@ -204,4 +211,42 @@ it('a slow completion keeps its connection alive, and reports a late failure in 
     '<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>00</ETag></Part></CompleteMultipartUpload>'
   const { status, text } = await send('POST', '/photos/a', { query: { uploadId: '1' }, body })
   expect([status, text]).toEqual([200, expect.stringMatching(/^<\?xml .*\?>\n <Error><Code>ServiceUnavailable</)])
+})
+
+it('a bucket may be named in the host, under the domains of the latest configuration', async () => {
+  const { send, server, objects } = await startEndpoint()
+  await send('PUT', '/one/a', { headers: { host: 'photos.localhost:9099' }, body: 'a' })
+  await server.configure(s3Section.parse({ domains: ['example.net', 's3.example.net'] }))
+  await send('PUT', '/two/a', { headers: { host: 'photos.s3.example.net' }, body: 'a' })
+  await send('PUT', '/photos/three/a', { headers: { host: 's3.example.net' }, body: 'a' })
+  expect([...objects.values()]).toMatchObject(['one/a', 'two/a', 'three/a'].map((key) => ({ bucket: 'photos', key })))
+})
+
+it('a page may upload only once its method is allowed', async () => {
+  const { send, server } = await startEndpoint()
+  const headers = { origin: 'https://app.example', 'access-control-request-method': 'PUT' }
+  const allowed = async () => (await send('OPTIONS', '/photos/a', { headers })).headers['access-control-allow-methods']
+  expect(await allowed()).toBeUndefined()
+  await server.configure(s3Section.parse({ cors_allowed_methods: ['PUT'] }))
+  expect(await allowed()).toBe('PUT')
+})
+
+it('the access log names the key of a presigned URL, and hides its signature', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 's3-'))
+  const file = join(folder.path, 'access.log')
+  const { client, server } = await startEndpoint(systemClock, { http_log_file: file })
+  await (await fetch(await getSignedUrl(client, new GetObjectCommand({ Bucket, Key: 'a' })))).text()
+  await server.stop()
+  expect(await readFile(file, 'utf8')).toMatch(/ alice:key .*X-Amz-Signature=REDACTED[& ].* 404 /)
+})
+
+it("the plugin serves under a prefix, beside an application's own routes", async () => {
+  const { api, clientWith } = await startEndpoint()
+  await using app = fastify({ forceCloseConnections: true })
+  app.get('/hello', async () => 'hello').register(s3, { cluster: api, prefix: '/s3' })
+  const url = await app.listen({ host: '127.0.0.1', port: 0 })
+  const client = clientWith({ endpoint: `${url}/s3` })
+  await client.send(new PutObjectCommand({ Bucket, Key: 'a/b', Body: 'content' }))
+  const { Body } = await client.send(new GetObjectCommand({ Bucket, Key: 'a/b' }))
+  expect([await Body?.transformToString(), (await app.inject('/hello')).body]).toEqual(['content', 'hello'])
 })

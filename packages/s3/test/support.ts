@@ -78,7 +78,7 @@ interface Sent {
   readonly query?: Record<string, string>
 }
 
-export async function startEndpoint(clock: Clock = systemClock) {
+export async function startEndpoint(clock: Clock = systemClock, settings = {}) {
   const { objects, buckets } = fakeBuckets()
   const listeners = new Set<() => void>()
   const key = { problem: undefined as 'unknown' | 'revoked' | undefined }
@@ -97,7 +97,10 @@ export async function startEndpoint(clock: Clock = systemClock) {
     },
   }
   const api = { accounts: accounts as AccountsApi, viewOf: () => ({ buckets }) as AccountView }
-  const server = createS3Server({ api, clock }, s3Section.parse({ http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0' }))
+  const server = createS3Server(
+    { api, clock },
+    s3Section.parse({ http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0', ...settings }),
+  )
   await server.start()
   const port = Number(server.addresses[0]?.split('/').at(-1))
   const clients: S3Client[] = []
@@ -143,5 +146,5 @@ export async function startEndpoint(clock: Clock = systemClock) {
     key.problem = 'revoked'
     for (const listener of listeners) listener()
   }
-  return { port, objects, buckets, accounts, key, revoke, client: clientWith(), clientWith, open, send }
+  return { api, server, objects, buckets, accounts, key, revoke, client: clientWith(), clientWith, open, send }
 }
