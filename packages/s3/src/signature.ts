@@ -37,7 +37,10 @@ interface Texts {
 }
 
 const otherAlgorithm = (name: string): S3Error =>
-  new S3Error('InvalidRequest', `${name} is not supported. Please use ${ALGORITHM_IDENTIFIER} (Signature Version 4)`)
+  new S3Error(
+    'InvalidRequest',
+    `${name} is not supported. Please use ${ALGORITHM_IDENTIFIER} (Signature Version 4), which boto3 calls s3v4`,
+  )
 
 function textsInHeader({ sentHeaders }: S3Request, authorization: string): Texts {
   const [algorithm, rest] = splitAtFirst(authorization, ' ')
