@@ -12,7 +12,7 @@
 
 export { asError, pause, unlessAborted, untilAborted, yieldToEventLoop } from './abort.ts'
 export { alertOf } from './alert.ts'
-export { type BatchedCall, Batches } from './batches.ts'
+export { type BatchedCall, Batches, type RunBatch } from './batches.ts'
 export { Channel } from './channel.ts'
 export { systemClock } from './clock.ts'
 export { Deadline, type DeadlineOptions, timedOutAfter, within, withinOrAbort } from './deadline.ts'

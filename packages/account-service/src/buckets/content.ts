@@ -47,7 +47,7 @@ export async function storeBody<T>(
   const { store } = deps
   const { quota } = store.account(account)
   // The meter refuses on its own, so it must know of the space that was freed through other peers.
-  if ((quota.bytes ?? quota.pins) !== undefined) await deps.policy.catchUp(options)
+  if ((quota.bytes ?? quota.pins) !== undefined) await entries.catchUp(options)
   const former = occupant()
   const displaced = former === undefined ? [] : [former, ...replacedBy(store.tables, former)]
   using meter = await openMeter(store, running, account, { displaced, bases: [] }, options)

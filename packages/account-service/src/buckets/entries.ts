@@ -2,6 +2,7 @@ import {
   type Command,
   type EntryOf,
   nameOfEntry,
+  type Outcome,
   type RequestRecord,
   type StoredEntry,
   type StoredRequest,
@@ -21,6 +22,7 @@ import {
   type WriteCondition,
 } from '@cluster/interface'
 import { asOperation, logPinned, logUnpinned, pinOfRequest } from '@cluster/peer-kit'
+import { Batches, type RunBatch } from '@cluster/runtime'
 import type { AccountDeps } from '../deps.ts'
 import { freshId, type Put, recordOfPin } from '../plan.ts'
 import { errorOf } from '../store.ts'
@@ -28,6 +30,9 @@ import type { AccountRequests } from '../view/requests.ts'
 import { checkKey } from './limits.ts'
 
 const UPLOAD_ID = /^[0-9a-f]{32}$/
+const SHARED_CALLS_MAX = 256
+/** The longest that a call to the leader delays the next, so that a distant peer has several in flight. */
+const SHARING_WAIT_MS = 50
 
 export type Condition = NonNullable<Put['condition']>
 
@@ -42,11 +47,25 @@ export class Entries {
   readonly requests: AccountRequests
   readonly deps: AccountDeps
   readonly account: string
+  /** Clients send many small requests at once. Those that arrive during a call to the leader share the next. */
+  readonly #barriers: Batches<void, void>
+  readonly #commits: Batches<Put, Outcome>
 
   constructor(requests: AccountRequests) {
     this.requests = requests
     this.deps = requests.deps
     this.account = requests.name
+    const { policy, store, clock } = this.deps
+    const catchUp: RunBatch<void, void> = async (calls, options) => {
+      await policy.catchUp(options)
+      for (const call of calls) call.resolve()
+    }
+    const commit: RunBatch<Put, Outcome> = async (calls, options) => {
+      const commands = calls.map(({ arg }) => arg)
+      for (const [i, outcome] of (await store.commitAll(commands, options)).entries()) calls[i]?.resolve(outcome)
+    }
+    this.#barriers = new Batches(SHARED_CALLS_MAX, catchUp, { clock, waitMs: SHARING_WAIT_MS })
+    this.#commits = new Batches(SHARED_CALLS_MAX, commit, { clock, waitMs: SHARING_WAIT_MS })
   }
 
   now(): number {
@@ -54,9 +73,13 @@ export class Entries {
   }
 
   /** After this, lookups see every write that was acknowledged before the call. */
+  catchUp(options: AbortOptions): Promise<void> {
+    return this.#barriers.call(undefined, options)
+  }
+
   async beginRead(scope: Scope, options: AbortOptions): Promise<void> {
     await this.requests.begin([scope], options)
-    await this.deps.policy.catchUp(options)
+    await this.catchUp(options)
   }
 
   /** Runs the checks before a write, which the log repeats. So only a refusal needs a peer that has caught up. */
@@ -65,7 +88,7 @@ export class Entries {
       return check()
     } catch (err) {
       if (!isClusterError(err) || err.code === 'BAD_REQUEST') throw err
-      await this.deps.policy.catchUp(options)
+      await this.catchUp(options)
       return check()
     }
   }
@@ -123,10 +146,10 @@ export class Entries {
     const request = { ...recordOfPin(deps, this.account, freshId(deps), pin), size, entry }
     const { allocations } = pin
     const { operation } = asOperation(deps, 'pin', options)
-    await deps.store.commit(
-      { type: 'put', how: 'create', request, allocations, condition, operation, isStored: true },
-      options,
-    )
+    // It ignores the signal: an aborted upload ends its leases, although its command may still be applied.
+    const put: Put = { type: 'put', how: 'create', request, allocations, condition, operation, isStored: true }
+    const { refusal } = await this.#commits.call(put)
+    if (refusal !== undefined) throw errorOf(refusal)
     if (entry.kind === 'object') logPinned(deps, loggedPin(request), options)
     return request
   }

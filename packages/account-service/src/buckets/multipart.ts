@@ -45,7 +45,7 @@ export async function completeUpload(
   options: ChangeOptions,
 ): Promise<Written<'object'>> {
   const object = await joinParts(entries, name, choose, condition, options).catch(async (err: unknown) => {
-    await entries.deps.policy.catchUp(options)
+    await entries.catchUp(options)
     // An earlier or a concurrent call has made the object, or this one has, and has failed afterwards.
     const made = entries.object(name)
     if (made?.entry.uploadId === name.uploadId) return storeJoined(entries, [dagOf(made)], async () => made, options)
@@ -105,7 +105,7 @@ function entriesOf(chosen: readonly UploadedPart[], all: readonly StoredEntry<'p
 /** The log decides between an abort and a completion, since each removes the upload's request. */
 export async function abortUpload(entries: Entries, upload: StoredEntry<'upload'>, options: ChangeOptions) {
   await entries.removeAll([upload], options)
-  await entries.deps.policy.catchUp(options)
+  await entries.catchUp(options)
   if (entries.deps.store.tables.object(entries.account, upload.entry)?.entry.uploadId === upload.id)
     throw new ClusterError('UPLOAD_NOT_FOUND', { id: upload.id })
   await removeParts(entries, upload.id, options)

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { text } from 'node:stream/consumers'
 import { type BucketApi, KEY_BYTES_MAX, type Scope } from '@cluster/interface'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { ALL, account } from '../accounts/support.ts'
 import {
   BUCKET,
@@ -185,6 +185,37 @@ it('a follower that is behind neither reads an old object, nor refuses a write t
   await peers.pass(10)
   peers.network.heal()
   expect(await run(outcomes)).toEqual(['OBJECT_NOT_FOUND', 'done', 'done', 'done'])
+})
+
+it('concurrent writes through a follower share a call to the leader, and so do reads', async () => {
+  const { peers, run, via } = await startSite()
+  const api = via(peers.ids.findIndex((_, i) => peers.at(i).cluster.peerStatus().role !== 'leader'))
+  const keys = [...'abcdefghijklmnop']
+  peers.calls.length = 0
+  const objects = await run(Promise.all(keys.map((key) => api.put(named(key), bodyOf(key)))))
+  expect(await run(Promise.all(keys.map((key) => api.object(named(key)))))).toEqual(objects)
+  for (const method of ['Consensus.LogCommands', 'Consensus.ReadIndex'])
+    expect(peers.calls.filter((name) => name === method).length).toBeLessThan(keys.length / 2)
+})
+
+it('a put whose client leaves during the commit keeps its blocks from a collection', async () => {
+  const { peers, nodes, put, get, run, via } = await startSite({ count: 1 })
+  await put('a', 'old')
+  const client = new AbortController()
+  const log = peers.at(0).session.accountLog ?? expect.unreachable()
+  const commit = log.commit.bind(log)
+  const resumed = Promise.withResolvers<void>()
+  vi.spyOn(log, 'commit').mockImplementationOnce((commands) => {
+    client.abort()
+    return resumed.promise.then(() => commit(commands))
+  })
+  const outcomes = outcomesOf([via(0).put(named('a'), bodyOf('new'), { signal: client.signal })])
+  await peers.pass(1_000)
+  nodes[0]?.collect()
+  resumed.resolve()
+  await run(outcomes)
+  await peers.pass(1_000)
+  expect(`${await get('a')}`).toBe('new')
 })
 
 it('writes work with one of three peers off, and fail without a trace if they would have one copy', async () => {
