@@ -114,7 +114,8 @@ describe('with three peers', () => {
     const { UploadId } = await through(0).createMultipartUpload({ Bucket, Key: 'parts' })
     const upload = { Bucket, Key: 'parts', UploadId }
     const send = async (PartNumber: number) => {
-      const { ETag } = await through(PartNumber).uploadPart({ ...upload, PartNumber, Body: parts[PartNumber - 1] })
+      const Body = parts[PartNumber - 1] ?? ''
+      const { ETag } = await through(PartNumber).uploadPart({ ...upload, PartNumber, Body })
       return { PartNumber, ETag }
     }
     const [first, third] = [await send(1), await send(3)]
