@@ -21,6 +21,7 @@ const BENCHES: Readonly<Record<string, readonly string[]>> = {
   distance: ['tests/e2e/bench/distance.ts'],
   backup: ['tests/e2e/bench/backup.ts'],
   gateway: ['tests/e2e/bench/gateway.ts'],
+  s3: ['tests/e2e/bench/s3.ts', 'tests/e2e/bench/s3-scale.ts'],
   starvation: ['tests/e2e/bench/starvation.ts'],
   latency: ['tests/e2e/bench/latency.ts'],
   health: ['tests/e2e/bench/health.ts'],
