@@ -108,10 +108,14 @@ export const entryOwners = (tables: Tables, cid: CidText): readonly string[] =>
     .flatMap(([account, , , , , areEntries]) => (areEntries ? account : []))
 
 /** A copy brings no blocks, so they must not have been without a pin in between. */
-const sourceRefusal = (tables: Tables, { request: { account, cid }, condition }: Put): Refusal | undefined =>
-  condition?.source && !entryOwners(tables, cid).includes(account)
-    ? { code: 'OBJECT_NOT_FOUND', data: condition.source }
-    : undefined
+function sourceRefusal(tables: Tables, { request: { account, cid, entry }, condition }: Put): Refusal | undefined {
+  const source = condition?.source
+  if (source === undefined) return undefined
+  // A copy onto itself only changes metadata, and must not revert a write that has come in between.
+  const isSelf = entry?.kind === 'object' && entry.bucket === source.bucket && entry.key === source.key
+  if (isSelf && tables.object(account, source)?.cid !== cid) return { code: 'CONDITION_FAILED', data: source }
+  return entryOwners(tables, cid).includes(account) ? undefined : { code: 'OBJECT_NOT_FOUND', data: source }
+}
 
 /** Why a new entry cannot be written now. A peer can ask before it reads the content. */
 export function writeRefusal(
