@@ -108,9 +108,11 @@ async function latestOperation(session: Session, text: string, isDryRun: boolean
   const { operation, pin: wanted } = latest
   process.stderr.write(`Latest change: ${entryText(escapeStrings(latest))}\n`)
   if (isDryRun) return operation
+  // Objects with the same content are separate things.
+  const isOther = ({ cid, name }: HistoryEntry['pin']) => cid !== wanted.cid || name.startsWith('s3://')
   let others = 0
   for await (const entry of session.client.history({ operation }))
-    if (entry.pin.type & (PinType.data | PinType.meta) && entry.pin.cid !== wanted.cid && !hasName(entry)) others++
+    if (entry.pin.type & (PinType.data | PinType.meta) && isOther(entry.pin) && !hasName(entry)) others++
   const also = `the operation on ${quoted(text)} also changed ${countOf(others, 'other pin')}`
   if (others === 0 || (await terminalConfirm()?.(`Undo all of it, although ${also}?`))) return operation
   throw new ClientError(
