@@ -31,6 +31,7 @@ import {
   type StepOptions,
   type Update,
 } from '@cluster/peer-kit'
+import { assertPresent } from './buckets/presence.ts'
 import type { AccountDeps } from './deps.ts'
 import { checkedPin, type Put, place, versionId } from './plan.ts'
 import { ageKey, assertMayRename, finishRename, renamedTo, renamedVersion, startRename } from './rename.ts'
@@ -138,6 +139,7 @@ async function restore(deps: AccountDeps, step: Step, options: StepOptions & { i
   if (failure !== undefined) return { commands: [{ type: 'failed', request, error: failure }] }
   if (!displaces && (occupantOf(tables, request)?.createdAt ?? -1) >= request.createdAt)
     return void report({ change: 'keep', what: 'the key has a newer object' })
+  if (entry?.kind === 'object') await assertPresent(deps, request.cid, options)
   const renamed = await renamedVersion(deps, request, options)
   if (step.ifMissing && renamed !== undefined) return void report({ change: 'keep' })
   const pin = pinOfRequest(request)

@@ -15,6 +15,7 @@ import { storeBody, storeJoined } from './content.ts'
 import { Entries, type Stored } from './entries.ts'
 import { checkBucketName, checkHeaders, checkNumber, keyFault } from './limits.ts'
 import { abortUpload, beginUpload, completeUpload, dagOf } from './multipart.ts'
+import { assertPresent } from './presence.ts'
 import { publicObject, publicPart, publicUpload } from './shapes.ts'
 
 /** The buckets of one account, within the scopes of one token (docs/internals/s3.md). */
@@ -92,6 +93,8 @@ function objectReads(entries: Entries): Pick<BucketApi, 'objects' | 'object' | '
       await entries.beginRead('read', options)
       const object = entries.object({ bucket, key })
       if (object === undefined) throw new ClusterError('OBJECT_NOT_FOUND', { bucket, key })
+      // An offline restore has had no peers to ask.
+      if (object.status !== 'pinned') await assertPresent(deps, object.cid, options)
       return publicObject(object)
     },
     async *read({ cid }, range, options = {}) {

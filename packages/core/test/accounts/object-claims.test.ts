@@ -85,6 +85,14 @@ it('a gateway that serves all pins serves an object only once its account pins t
   await expect(run(cluster.gatewaySource.open(cid, {}))).resolves.toBeDefined()
 })
 
+it('a copy of an object onto itself does not revert a concurrent write', async () => {
+  const { alice } = await withBucket({ a: 'one', same: 'one' })
+  const source = await alice.buckets.object({ bucket, key: 'a' })
+  const writes = [alice.buckets.put(source, bodyOf('two')), alice.buckets.copy(source, source, { headers: {} })]
+  await run(Promise.allSettled(writes))
+  expect(await contents(alice)).toMatchObject({ a: 'two' })
+})
+
 it('the leader frees overwritten objects', async () => {
   const { cluster, alice } = await withBucket()
   await Promise.all(Array.from({ length: 20 }, (_, i) => put(alice, 'a', `text ${i}`)))
@@ -126,6 +134,19 @@ describe('undo', () => {
     await holds(alice, 2)
   })
 
+  it('leaves the key as it is if the former content has been collected', async () => {
+    const ipfs = new FakeIpfs()
+    const { alice } = await withBucket({ a: 'one' }, ipfs)
+    const { cid } = await alice.buckets.object({ bucket, key: 'a' })
+    await put(alice, 'a', 'two')
+    await holds(alice, 2)
+    ipfs.blocks.delete(cid)
+    const [{ operation = '' } = {}] = await run(alice.operations())
+    const [{ error = '' } = {}] = await run(flat(alice.undo(operation, {})))
+    expect(error).toContain('no peer has the content')
+    expect(await contents(alice)).toEqual({ a: 'two' })
+  })
+
   it('brings back a bucket', async () => {
     const { alice } = await withBucket()
     const before = await alice.buckets.list()
@@ -150,11 +171,12 @@ describe('undo', () => {
 
 describe('a restore', () => {
   it('brings buckets and objects into a new cluster', async () => {
-    const { cluster, alice } = await withBucket({ a: 'one' })
+    const ipfs = new FakeIpfs()
+    const { cluster, alice } = await withBucket({ a: 'one' }, ipfs)
     await run(alice.buckets.create('empty'))
     const backup = await run(backupOf(cluster))
     await pass(5_000)
-    const { cluster: fresh } = await virtualPeer()
+    const { cluster: fresh } = await virtualPeer({ ipfs })
     await succeeds(fresh.restore(once(backup), ROOT))
     const shown = async ({ buckets }: AccountView) => [await buckets.list(), await buckets.object({ bucket, key: 'a' })]
     expect(await shown(fresh.viewOf('alice', ALL))).toEqual(await shown(alice))
@@ -173,6 +195,14 @@ describe('a restore', () => {
     await erase(alice, 'b')
     await succeeds(cluster.restore(once(backup), { ...ROOT, ...options }))
     expect(await contents(alice)).toEqual(expected)
+  })
+
+  it('lists no object whose content the cluster lacks', async () => {
+    const backup = await run(backupOf((await withBucket({ a: 'one' })).cluster))
+    const { cluster } = await virtualPeer()
+    const results = await run(flat(cluster.restore(once(backup), ROOT)))
+    expect(results.filter(({ error }) => error)).toMatchObject([{ name: 's3://photos/a' }])
+    expect(await contents(cluster.viewOf('alice', ALL))).toEqual({})
   })
 
   it('that has taken a key from a newer object can be undone', async () => {
