@@ -135,6 +135,8 @@ it.each([
   ['a', { ifMatch: ['1'] }, 'CONDITION_FAILED'],
   ['a', { ifMatch: ['1', '0'] }, undefined],
   ['a', { mayOverwrite: false }, 'SCOPE_MISSING'],
+  ['a', { mayOverwrite: false, ifMatch: ['1'] }, 'SCOPE_MISSING'],
+  ['a', { mayOverwrite: false, ifNoneMatch: ['*'] }, 'CONDITION_FAILED'],
   ['b', { mayOverwrite: false, ifNoneMatch: ['*'] }, undefined],
   ['b', { ifMatch: ['*'] }, 'OBJECT_NOT_FOUND'],
   ['b', { source: { bucket, key: 'gone' } }, 'OBJECT_NOT_FOUND'],
@@ -143,6 +145,14 @@ it.each([
   const state = stateWith([createBucket(), putObject(1, 'a', 0)])
   expect(state.apply(putObject(2, key, 2, condition)).refusal?.code).toBe(code)
   expect(etagOf(state, key) === '2').toBe(code === undefined)
+})
+
+it('a copy onto itself does not revert a write that has come in between', () => {
+  const state = stateWith([createBucket(), putObject(1, 'a', 0), putObject(2, 'same', 0)])
+  const copy = (id: number) => state.apply(putObject(id, 'a', 0, { source: { bucket, key: 'a' } })).refusal?.code
+  expect(copy(3)).toBeUndefined()
+  state.apply(putObject(4, 'a', 1))
+  expect([copy(5), etagOf(state, 'a')]).toEqual(['CONDITION_FAILED', '1'])
 })
 
 it('a bucket can be deleted only while it is empty, and takes no object afterwards', () => {

@@ -85,14 +85,6 @@ it('a gateway that serves all pins serves an object only once its account pins t
   await expect(run(cluster.gatewaySource.open(cid, {}))).resolves.toBeDefined()
 })
 
-it('a copy of an object onto itself does not revert a concurrent write', async () => {
-  const { alice } = await withBucket({ a: 'one', same: 'one' })
-  const source = await alice.buckets.object({ bucket, key: 'a' })
-  const writes = [alice.buckets.put(source, bodyOf('two')), alice.buckets.copy(source, source, { headers: {} })]
-  await run(Promise.allSettled(writes))
-  expect(await contents(alice)).toMatchObject({ a: 'two' })
-})
-
 it('the leader frees overwritten objects', async () => {
   const { cluster, alice } = await withBucket()
   await Promise.all(Array.from({ length: 20 }, (_, i) => put(alice, 'a', `text ${i}`)))
