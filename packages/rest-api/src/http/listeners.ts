@@ -221,6 +221,9 @@ export const listen = async (
         front.close(() => resolve())
         if (front !== server) server.close()
         server.closeIdleConnections()
+        // The other connections close once their responses are sent, instead of waiting for a further request.
+        server.keepAliveTimeout = 1
+        server.keepAliveTimeoutBuffer = 0
       }),
     renewTls: ({ cert, key }) => {
       if (server instanceof HttpsServer) server.setSecureContext({ ...TLS_OPTIONS, cert, key })
