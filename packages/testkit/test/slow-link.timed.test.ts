@@ -18,7 +18,7 @@ it('adds the configured latency in both directions and delivers all data sent be
   const delayMs = 30
   const large = Buffer.alloc(3 << 20, 'x')
   await using server = await serve((socket) => {
-    buffer(socket).then((asked) => socket.end(Buffer.concat([asked, large])))
+    buffer(socket.iterator({ destroyOnReturn: false })).then((asked) => socket.end(Buffer.concat([asked, large])))
   })
   await using link = await SlowLink.to(server.port, { delayMs })
   const socket = dial(link.port)
