@@ -242,8 +242,10 @@ describe('a carried stream', () => {
   )
 
   it('gets no socket beyond the limit of its connection', async () => {
-    const { open, tls } = await pair()
-    for (let n = 0; n < 34; n++) await transfer(...(await open()), 100_000)
+    const { open, tls, untilCarried } = await pair()
+    // Until a quick round trip has been measured, the peers count as distant, and a short stream gets no socket.
+    await untilCarried(await open())
+    for (let n = 1; n < 34; n++) await transfer(...(await open()), 100_000)
     await eventually(() => expect(tls()).toHaveLength(32))
   })
 })
