@@ -705,6 +705,8 @@ it('commands lists all commands', async () => {
       'find',
       'cat',
       'get',
+      'buckets',
+      'buckets ls',
       'publish',
       ...['', ' ls', ' add', ' rollback', ' rm', ' grant'].map((word) => `sites${word}`),
       ...['', ' ls', ' add', ' import', ' rm'].map((word) => `denylist${word}`),
