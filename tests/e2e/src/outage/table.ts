@@ -46,7 +46,18 @@ export const TABLE: Readonly<Record<string, readonly Row[]>> = {
       effect: { line: 'cat $NAME/index.html', prints: '$NAME' },
     },
   ],
-  ls: [{ given: ['CID=add -Q -r --replication 1 --wait $DIR'], line: 'ls $CID', prints: 'index.html' }],
+  // The first account would switch the format itself, and leave this command nothing to do.
+  'finalize-upgrade': [
+    {
+      line: 'finalize-upgrade --yes',
+      needsPeer: { why: 'it may have been downgraded since it was last seen', code: 2, outages: PEER_IS_DOWN },
+      effect: { line: 'finalize-upgrade --yes', prints: 'already has the latest data format' },
+    },
+  ],
+  ls: [
+    { given: ['CID=add -Q -r --replication 1 --wait $DIR'], line: 'ls $CID', prints: 'index.html' },
+    { ...OBJECT, line: '--account $NAME ls s3://photos/a', prints: 'file * b' },
+  ],
   diff: [{ given: ['CID=add -Q -r --replication 1 --wait $DIR'], line: 'diff $TWICE $CID', prints: 'index.html' }],
   get: [
     { line: 'get --output $OUT $TWICE', writes: 'TWICE' },
@@ -55,6 +66,7 @@ export const TABLE: Readonly<Record<string, readonly Row[]>> = {
       line: 'get --missing --output $DIR $CID',
       prints: 'saved',
     },
+    { ...OBJECT, line: '--account $NAME get --output $OUT s3://photos/a/b', writes: '$NAME' },
   ],
 
   'pin:add': [
@@ -172,14 +184,6 @@ export const TABLE: Readonly<Record<string, readonly Row[]>> = {
     },
   ],
 
-  // The first account would switch the format itself, and leave this command nothing to do.
-  'finalize-upgrade': [
-    {
-      line: 'finalize-upgrade --yes',
-      needsPeer: { why: 'it may have been downgraded since it was last seen', code: 2, outages: PEER_IS_DOWN },
-      effect: { line: 'finalize-upgrade --yes', prints: 'already has the latest data format' },
-    },
-  ],
   'accounts:create': [{ line: ACCOUNT, effect: { line: 'accounts ls', prints: '$NAME' } }],
   'accounts:ls': [{ given: [ACCOUNT], line: 'accounts ls', prints: '$NAME' }],
   'accounts:show': [{ given: [ACCOUNT], line: 'accounts show $NAME', prints: '$NAME' }],
@@ -241,12 +245,9 @@ export const TABLE: Readonly<Record<string, readonly Row[]>> = {
       effect: { line: '--account $NAME requests ls', lacks: '$ID' },
     },
   ],
-  // The rows that read objects are here, since they need an account.
   'buckets:ls': [
     { given: [ACCOUNT], line: 'buckets ls', only: 'with daemons' },
     { ...OBJECT, line: 'buckets ls', prints: 'photos | $NAME | 1 object' },
-    { ...OBJECT, line: '--account $NAME ls s3://photos/a', prints: 'file * b' },
-    { ...OBJECT, line: '--account $NAME get --output $OUT s3://photos/a/b', writes: '$NAME' },
   ],
   'sites:grant': [
     {
