@@ -10,7 +10,7 @@ import { inTerminal } from './terminal.ts'
 
 export const NO_METADATA_SERVICE = 'export AWS_EC2_METADATA_DISABLED=true'
 
-// The SDK runs on its defaults, not on the settings of whoever runs the tests.
+// The SDK runs on its defaults, not on the settings of the user who runs the tests.
 Object.assign(process.env, { AWS_EC2_METADATA_DISABLED: 'true', AWS_CONFIG_FILE: devNull })
 
 export const needsPrograms = (...programs: readonly ('restic' | 'rclone')[]): Skip =>

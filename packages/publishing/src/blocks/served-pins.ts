@@ -25,7 +25,7 @@ export class ServedPins {
   ): Promise<Pin | undefined> {
     const { state, steadyClock } = this.#deps
     const pin = await state.get(cid)
-    // An object is private, although whoever gets a presigned URL for a while learns its CID.
+    // An object is private, although a presigned URL, which expires, shows its CID.
     if (pin === undefined || isPast(pin.expireAt, steadyClock) || holdsOnlyObjects(pin)) return undefined
     if (!rulesOf(pin).isServed && !(includesRecords && isRecord(pin))) return undefined
     return isRoot || isRecursive(pin) ? pin : undefined

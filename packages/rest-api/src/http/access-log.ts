@@ -44,7 +44,7 @@ const commonLine = (r: Finished, now: number): string =>
 
 /** No route takes a token in its URL, but a user may put it there by mistake. */
 const ACCESS_TOKEN = new RegExp(`${TOKEN_PREFIX}[\\w-]+`, 'g')
-/** Whoever has a presigned URL of S3 can repeat its request. */
+/** Anyone who has a presigned URL of S3 can repeat its request. */
 const SIGNATURE = /(?<=[?&](?:X-Amz-)?Signature=)[^&]+/g
 
 const watcher =
