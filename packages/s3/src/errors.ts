@@ -95,7 +95,7 @@ function codeOf(err: ClusterError): S3Code {
   const status = errorStatus(err)
   if (status === 501) return 'NotImplemented'
   if (status === 401 || status === 403) return 'AccessDenied'
-  // A block or a pin that is missing for now must not pass for a missing object, which a client would believe.
+  // A block or a pin that is unavailable must not pass for a missing object, which a client would believe.
   return status >= 500 || status === 404 ? 'ServiceUnavailable' : 'InvalidRequest'
 }
 

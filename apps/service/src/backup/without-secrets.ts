@@ -3,7 +3,7 @@ import { hasSecret } from '@cluster/accounts'
 import { checkBackup, isAccountText, withTrailer } from '@cluster/runtime/backup'
 
 /**
- * A backup file without its S3 keys, and with a checksum that matches. Whoever can read a pin could otherwise use them,
+ * A backup file without its S3 keys, and with a checksum that matches. Any reader of a pin could otherwise use them,
  * whereas a token is only stored as a hash. Throws BACKUP_DAMAGED.
  */
 export async function* withoutSecrets(file: string): AsyncGenerator<Uint8Array> {
