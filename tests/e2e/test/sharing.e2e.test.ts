@@ -210,4 +210,24 @@ describe('with one of three peers off, the dashboard', NEEDS_CHROMIUM, () => {
     expect(await page.getByRole('alert').textContent()).toContain('This contains ".git/"')
     await check('9-refused')
   })
+
+  it('keeps the dialog open while the peers pin the shared content again', async () => {
+    const cid = await store('Scans', ['scan.txt'])
+    const { page, press } = await visit(1280, `pins/${cid}`)
+    await press('Share Scans')
+    // Sharing edits the pin, so each replica reports "pinning" for a moment. Here that moment lasts.
+    await page.route(`**/pins/${cid}`, async (route) => {
+      const status = await (await route.fetch()).json()
+      for (const each of Object.values<{ status: string }>(status.peer_map))
+        if (each.status === 'pinned') each.status = 'pinning'
+      await route.fulfill({ json: { ...status, replicas: { ...status.replicas, confirmed: 0 } } })
+    })
+    await press('Create link')
+    await page.locator('.badge.bad', { hasText: /^0 of/ }).waitFor()
+    const link = page.getByRole('dialog').getByRole('link', { name: /format=tar/ })
+    expect((await saved(page, () => link.click())).name).toBe('Scans.tar')
+    await press('Done')
+    await page.getByRole('link', { name: 'scan.txt' }).waitFor()
+    await page.unrouteAll({ behavior: 'wait' })
+  })
 })

@@ -8,7 +8,8 @@ import {
   type PinViews,
   pinViews,
 } from '@cluster/interface'
-import { useEffect, useState } from 'preact/hooks'
+import type { ComponentChildren } from 'preact'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { ago, bytes, dateTime, short } from '../format.ts'
 import { Requesters } from './accounts/requesters.tsx'
 import { accountTexts } from './accounts/texts.ts'
@@ -132,6 +133,16 @@ function ownPinIn(cid: string, plain: Pin | undefined, versions: readonly Editab
   return options && { options, hasVersions, choice: { cid, name: options.name, hasPlainPin, isOnlyName: !hasVersions } }
 }
 
+/**
+ * Shows its children from the first time that a peer can serve the content. After any edit, even that of sharing, each
+ * replica is unconfirmed until its peer has pinned it again, which must not close a dialog or a preview.
+ */
+const OnceAvailable = ({ isAvailable, children }: { isAvailable: boolean; children: ComponentChildren }) => {
+  const wasAvailable = useRef(false)
+  wasAvailable.current ||= isAvailable
+  return wasAvailable.current ? children : null
+}
+
 export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverview }) => {
   const request = (signal: AbortSignal) =>
     Promise.all([server.explain(cid, { signal }), server.status(cid, { signal })])
@@ -212,8 +223,12 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
       <Panel title={t.statusByPeer} more={pin && <ReplicaBadge {...summary} />}>
         <PinPeers pin={pin} peers={peers} inMaintenance={inMaintenance} />
       </Panel>
-      {summary.isAvailable && pin && <Gateway pin={pin} />}
-      {summary.isAvailable && pin && <Content key={cid} cid={cid} name={name} place={placeIn(cid)} />}
+      {pin && (
+        <OnceAvailable key={cid} isAvailable={summary.isAvailable}>
+          <Gateway pin={pin} />
+          <Content cid={cid} name={name} place={placeIn(cid)} />
+        </OnceAvailable>
+      )}
       <div class="columns">
         {views && (
           <Panel title={t.options}>
