@@ -1,4 +1,13 @@
-import { type AbortOptions, type Clock, ClusterError, errorText, isOneOf, TrackerStatus } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type CidText,
+  type Clock,
+  ClusterError,
+  errorText,
+  isOneOf,
+  type PinInfo,
+  TrackerStatus,
+} from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import { cannotStore } from '@cluster/peer-kit'
@@ -6,7 +15,10 @@ import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import { IPFS_DOWN, type ReportRequest, reportIfSupported } from '@cluster/peer-kit/rpc'
 import { CidSet } from '@cluster/pinset'
 import { Deadline, timedOutAfter, unlessAborted, untilAborted } from '@cluster/runtime'
+import { mapInParallel } from '@cluster/runtime/parallel'
 import type { AdminStates } from '../membership/peers/index.ts'
+import type { GoLag } from './go-lag.ts'
+import { LOOKUP_CONCURRENCY } from './own-holdings.ts'
 import { type Report, stateOfStatus } from './report.ts'
 
 const IDLE_TIMEOUT_MS = 10_000
@@ -26,7 +38,8 @@ const IN_PROGRESS = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerSta
 export interface CollectDeps {
   /** Requests a peer's replica report. Unlike `remote`, this also accepts the local peer's ID. */
   readonly replicaReport: RemotePeers['replicaReport']
-  readonly remote: Pick<RemotePeers, 'statusAll' | 'id' | 'releaseOf'>
+  readonly remote: Pick<RemotePeers, 'status' | 'statusAll' | 'id' | 'releaseOf'>
+  readonly goLag: GoLag
   readonly adminStates: Pick<AdminStates, 'merge'>
   readonly policy: ConsensusPolicy
   readonly clock: Clock
@@ -84,15 +97,17 @@ async function readReport({ replicaReport, adminStates, clock }: CollectDeps, re
 
 /**
  * The fallback for a Go peer, which lacks `ReplicaReport`. Reads the statuses of the peer's unfinished pins, which
- * it serves from memory. Such a peer does not report its applied log index, so it may not know a new pin yet. With
- * `listsGoPins`, a replica therefore counts only if the peer explicitly lists the pin as pinned.
+ * it serves from memory, and asks about those that it may not have learned of. With `listsGoPins`, a replica counts only
+ * if the peer explicitly lists the pin as pinned.
  */
-async function readStatuses({ remote, clock }: CollectDeps, report: Report, options: CollectOptions) {
+async function readStatuses({ remote, goLag, clock }: CollectDeps, report: Report, options: CollectOptions) {
   const { peer } = report
-  const { listsGoPins } = options
+  // A peer that was away may have lost its pinset. A stranger is given no time for a listing.
+  const lag = options.wasUnreachable && !report.isUntrusted ? undefined : goLag.of(peer)
+  const lists = options.listsGoPins || (lag === undefined && !report.isUntrusted)
   report.isReachable = true
   report.kind = 'unknown'
-  using idle = idleTimeout(clock, listsGoPins, options)
+  using idle = idleTimeout(clock, lists, options)
   using first = timeout(clock, IDLE_TIMEOUT_MS, idle)
   const { ipfs } = await unlessAborted(remote.id(peer, { signal: first.signal }), first.signal)
   if (ipfs.error !== '') throw new Error(IPFS_DOWN + ipfs.error)
@@ -100,16 +115,26 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
   if ((await unlessAborted(remote.releaseOf(peer, first), first.signal)) !== 'go')
     throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'PinTracker.ReplicaReport' })
   report.kind = 'go'
-  const filter = listsGoPins ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS
-  const pinned = listsGoPins ? new CidSet() : undefined
-  report.hasPinned = pinned && (({ cid }) => pinned.has(cid))
-  for await (const infos of untilAborted(remote.statusAll(peer, filter, { signal: idle.signal }), idle.signal)) {
+  const { signal } = idle
+  const filter = lists ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS
+  const pinned = new CidSet()
+  const record = (info: PinInfo) => {
+    const state = stateOfStatus(info)
+    if (state === 'pinned') pinned.add(info.cid)
+    else report.add(info.cid, state === 'failed' || cannotStore(state) ? state : 'unchecked')
     idle.restart()
-    for (const info of infos) {
-      const state = stateOfStatus(info)
-      if (state === 'pinned') pinned?.add(info.cid)
-      else report.add(info.cid, state === 'failed' || cannotStore(state) ? state : 'unchecked')
-    }
+  }
+  for await (const infos of untilAborted(remote.statusAll(peer, filter, { signal }), signal)) infos.forEach(record)
+  if (options.listsGoPins) report.hasPinned = ({ cid }) => pinned.has(cid)
+  else {
+    const isListed = (cid: CidText) => pinned.has(cid) || report.deviationOf(cid) !== undefined
+    const unknown = lag ?? (await goLag.reset(peer, (cid) => !lists || isListed(cid), options))
+    await mapInParallel([...unknown], LOOKUP_CONCURRENCY, async (cid) => {
+      if (isListed(cid)) unknown.delete(cid)
+      else if (lists) report.add(cid, 'unchecked')
+      else record(await unlessAborted(remote.status(peer, cid, { signal }), signal))
+      if (pinned.has(cid)) unknown.delete(cid)
+    })
   }
   report.error = ''
 }

@@ -1,14 +1,4 @@
-import {
-  isAllocatedTo,
-  isEverywhere,
-  type PeerId,
-  type Pin,
-  type Replica,
-  type ReplicaCount,
-  type Replication,
-  replicationOf,
-  rulesOf,
-} from '@cluster/interface'
+import { isAllocatedTo, isEverywhere, type PeerId, type Pin, rulesOf } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import { cannotStore } from '@cluster/peer-kit'
 import type { Deviation } from '@cluster/peer-kit/rpc'
@@ -86,30 +76,3 @@ export const isAwaited = ({ pin, replicas }: ObservedPin, except: PeerId): boole
   [...replicas].some(([peer, state]) => peer !== except && isAllocatedTo(pin, peer) && MAY_COMPLETE.has(state))
 
 export const minimumOf = (pin: Pin): number => rulesOf(pin).minReplicas ?? pin.replicationFactorMin
-
-/** Judges a pin by the members' reports. The peers in `excused` need no replica while they are unreachable. */
-export function observedReplication(
-  { pin, replicas, offline = [], sharing }: ObservedPin,
-  excused: readonly PeerId[] = [],
-): Replication {
-  const all: Replica[] = []
-  const add = (name: PeerId, state: Replica['state']) => all.push({ name, state, node: sharing?.get(name)?.node })
-  for (const [name, counted] of replicas) {
-    const state = sharing?.get(name)?.state ?? counted
-    if (isConfirmed(state)) add(name, 'pinned')
-    else if (isAllocatedTo(pin, name)) add(name, state === 'unknown' ? 'unreachable' : 'queued')
-  }
-  for (const name of offline) if (isEverywhere(pin) && !replicas.has(name)) add(name, 'unreachable')
-  const expected = all.filter(({ name, state }) => state !== 'unreachable' || !excused.includes(name))
-  const minimum = minimumOf(pin)
-  return replicationOf(minimum > 0 ? Math.max(1, minimum - (all.length - expected.length)) : minimum, expected)
-}
-
-/**
- * Counts a pin's confirmed and required replicas, which determine whether it is under-replicated or unavailable.
- * Replicas on peers that are down for maintenance are expected back, so their absence raises no alert.
- */
-export function countOf(observed: ObservedPin): ReplicaCount {
-  const { confirmed, required } = observedReplication(observed, observed.excused)
-  return { confirmed, required }
-}

@@ -16,6 +16,7 @@ import { type AdminStates, lastPingAt, type OwnIdentity } from '../membership/pe
 import { type CollectDeps, collect } from './collect.ts'
 import { anyCopyGuard, DepartureReads } from './departure-reads.ts'
 import { type DomainsDeps, domainsOf } from './domains.ts'
+import { GoLag } from './go-lag.ts'
 import { ReplicaGuard } from './guard.ts'
 import { Inquiry } from './inquiry.ts'
 import type { LastConfirmed } from './last-confirmed.ts'
@@ -54,7 +55,7 @@ export interface HoldingsDeps extends DomainsDeps, Omit<VerdictDeps, keyof Domai
 export interface SurveyOptions extends ObserveOptions {
   /** Whether each member compares the whole pinset with the pins in its IPFS node before it reports its replicas. */
   readonly isVerified?: boolean
-  /** The same for Go peers alone, which otherwise seem to have a pin that they have not learned of. */
+  /** The same for Go peers alone, which otherwise seem to have a pin that their IPFS node has lost. */
   readonly listsGoPins?: boolean
   /**
    * The members that have stated in their pings that their IPFS node matches their allocations. They are not queried
@@ -127,7 +128,7 @@ export class Holdings {
     }
     const replicaReport: RemotePeers['replicaReport'] = (peer, request, to) =>
       peer === self ? this.reporter.report(request, to) : remote.replicaReport(peer, request, to)
-    this.#collectDeps = { remote, replicaReport, adminStates, policy, clock }
+    this.#collectDeps = { remote, replicaReport, goLag: new GoLag(state), adminStates, policy, clock }
     log.onChange((changes) => this.#apply(changes))
   }
 
@@ -346,6 +347,7 @@ export class Holdings {
   #apply(changes: readonly StateChange[]): void {
     this.#revision++
     this.#surveyDeps.suspects.apply(changes)
+    this.#collectDeps.goLag.apply(changes)
     for (const change of changes) {
       if (change.type === 'unpin') continue
       if (change.type === 'replaced' || isEverywhere(change.pin)) this.#allWrittenAt = this.#revision

@@ -6,6 +6,7 @@ import {
   type PeerSet,
   type Pin,
   type Replica,
+  type ReplicaCount,
   type Replication,
   replicaOf,
   replicationOf,
@@ -15,7 +16,7 @@ import { type ConsensusPolicy, type LivenessDeps, livePeers } from '@cluster/pee
 import type { Progress } from '@cluster/peer-kit/rpc'
 import type { PeerNames } from '../membership/peers/index.ts'
 import type { LastConfirmed } from './last-confirmed.ts'
-import { minimumOf } from './observed.ts'
+import { isConfirmed, minimumOf, type ObservedPin } from './observed.ts'
 import type { LatestReports } from './report.ts'
 import { isUp, type UpDeps } from './up.ts'
 
@@ -37,6 +38,47 @@ export interface RequestRules {
 
 type Allocated = Pick<Pin, 'allocations'>
 type PeerReplica = Replica & { readonly peer: PeerId }
+
+/**
+ * Builds the input of every verdict, whether from a survey or from answers about one pin. An `expected` peer counts in
+ * any state. Another, such as a stranger or a former holder, counts only with a replica, so nothing waits for it.
+ */
+function replicasOf(
+  expected: readonly PeerId[],
+  others: readonly PeerId[],
+  replicaOn: (peer: PeerId) => Replica,
+): PeerReplica[] {
+  const on = (peer: PeerId) => ({ ...replicaOn(peer), peer })
+  const further = others.filter((peer) => !expected.includes(peer) && replicaOn(peer).state === 'pinned')
+  return [...expected, ...further].map(on)
+}
+
+/** Judges a pin by the members' reports. The peers in `excused` need no replica while they are unreachable. */
+export function observedReplication(
+  { pin, replicas, offline = [], sharing }: ObservedPin,
+  excused: readonly PeerId[] = [],
+): Replication {
+  const peers = [...replicas.keys()]
+  const expected = isEverywhere(pin)
+    ? [...peers, ...offline.filter((peer) => !replicas.has(peer))]
+    : pin.allocations.filter((peer) => replicas.has(peer))
+  const all = replicasOf(expected, peers, (name) => {
+    const { node, state = replicas.get(name) ?? 'unknown' } = sharing?.get(name) ?? {}
+    return { name, node, state: isConfirmed(state) ? 'pinned' : state === 'unknown' ? 'unreachable' : 'queued' }
+  })
+  const needed = all.filter(({ peer, state }) => state !== 'unreachable' || !excused.includes(peer))
+  const minimum = minimumOf(pin)
+  return replicationOf(minimum > 0 ? Math.max(1, minimum - (all.length - needed.length)) : minimum, needed)
+}
+
+/**
+ * Counts a pin's confirmed and required replicas, which determine whether it is under-replicated or unavailable.
+ * Replicas on peers that are down for maintenance are expected back, so their absence raises no alert.
+ */
+export function countOf(observed: ObservedPin): ReplicaCount {
+  const { confirmed, required } = observedReplication(observed, observed.excused)
+  return { confirmed, required }
+}
 
 /**
  * Applies `replicationOf` with what only a peer knows: who should hold a pin, who is absent or trusted, and who shares an
@@ -118,15 +160,10 @@ export class Verdicts {
     return replicationOf(minimum, this.#replicas({ allocations: minimum > 0 ? members : [] }, replicaOn))
   }
 
-  /** Builds the input of every verdict on a single pin. `replicaOn` returns undefined for a peer that has not answered. */
+  /** `replicaOn` returns undefined for a peer that has not answered. */
   #replicas(pin: Allocated, replicaOn: (peer: PeerId) => Replica | undefined): PeerReplica[] {
-    const { policy } = this.#deps
-    const on = (peer: PeerId) => ({ ...(replicaOn(peer) ?? this.#missing(peer, 'unreachable')), peer })
-    if (!isEverywhere(pin)) return pin.allocations.map(on)
-    // A stranger's replica counts, although nothing waits for it.
-    return this.knownPeers()
-      .filter((peer) => !policy.distrusts(peer) || replicaOn(peer)?.state === 'pinned')
-      .map(on)
+    const on = (peer: PeerId) => replicaOn(peer) ?? this.#missing(peer, 'unreachable')
+    return replicasOf(this.expectedPeers(pin), isEverywhere(pin) ? this.knownPeers() : [], on)
   }
 
   #nodeOf(peer: PeerId): PeerId | undefined {

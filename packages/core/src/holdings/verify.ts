@@ -28,8 +28,8 @@ import { CidSet } from '@cluster/pinset'
 import type { ControlledTracker, ReplicaChecker } from '@cluster/replica'
 import { callAll, pause } from '@cluster/runtime'
 import type { OwnIdentity, PeerNames } from '../membership/peers/index.ts'
-import { countOf } from './observed.ts'
 import type { Holdings } from './service.ts'
+import { countOf } from './verdicts.ts'
 
 export interface VerifyDeps extends NamedPinDeps {
   readonly self: PeerId

@@ -14,16 +14,11 @@ import {
 import { type ConsensusPolicy, DAG_READ_TIMEOUT_MS, partsOf } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { within } from '@cluster/runtime'
-import {
-  adjustForUnknownMembers,
-  countOf,
-  observedReplication,
-  type ReplicaState,
-  sharingOf,
-} from '../holdings/observed.ts'
+import { adjustForUnknownMembers, type ReplicaState, sharingOf } from '../holdings/observed.ts'
 import { stateOfStatus } from '../holdings/report.ts'
 import type { Holdings } from '../holdings/service.ts'
 import { needsReplicas } from '../holdings/suspects.ts'
+import { countOf, observedReplication } from '../holdings/verdicts.ts'
 import type { AdminStates, PeerNames } from '../membership/peers/index.ts'
 import type { HealthMonitor } from './health.ts'
 

@@ -9,8 +9,9 @@ import {
 } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { type FailureDomains, isPlacedByUser } from '../holdings/domains.ts'
-import { countOf, isConfirmed, type ObservedPin } from '../holdings/observed.ts'
+import { isConfirmed, type ObservedPin } from '../holdings/observed.ts'
 import type { Survey } from '../holdings/survey.ts'
+import { countOf } from '../holdings/verdicts.ts'
 import { type NewPins, progressOf } from './new-pins.ts'
 import { countUnfetched, type UnfetchedDeps } from './unfetched.ts'
 

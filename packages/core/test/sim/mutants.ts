@@ -64,9 +64,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 1,
     edits: [
       {
-        file: 'holdings/observed.ts',
-        right: 'if (isConfirmed(state)) add(',
-        wrong: "if (state !== 'unknown' && isAllocatedTo(pin, name)) add(",
+        file: 'holdings/verdicts.ts',
+        right: "state: isConfirmed(state) ? 'pinned'",
+        wrong: "state: state !== 'unknown' && isAllocatedTo(pin, name) ? 'pinned'",
       },
     ],
   },
