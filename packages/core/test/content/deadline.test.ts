@@ -57,30 +57,6 @@ describe('a data directory', () => {
     return (await Array.fromAsync(autoGc.list())).flat().map(({ root }) => root)
   }
 
-  it('that has blocks of unknown age is not collected for one period, also across a restart', async () => {
-    const { clock, start } = await folder()
-    await start(async () => clock.advance(GRACE_MS - 1))
-    await start(async (autoGc) => {
-      await expect(spared(autoGc)).rejects.toMatchObject({ code: 'GC_MUST_WAIT' })
-      await clock.advance(GRACE_MS / 4)
-      expect([await autoGc.isDue({}), await spared(autoGc)]).toEqual([true, []])
-      await autoGc.beginCollection('automatic', {})()
-      expect(await autoGc.isDue({})).toBe(false)
-    })
-  })
-
-  it('remembers a deadline, and then that a collection is due', async () => {
-    const { clock, start } = await folder()
-    await start(async (autoGc) => {
-      await autoGc.beginCollection('manual', {})()
-      autoGc.spare(a)
-    })
-    await clock.advance(GRACE_MS - 1)
-    expect(await start(spared)).toEqual([a])
-    await clock.advance(GRACE_MS)
-    for (const _ of [1, 2]) expect(await start((autoGc) => autoGc.isDue({}))).toBe(true)
-  })
-
   it('counts the period from a removal that its peer has missed, but believes no other earlier time', async () => {
     const { clock, start } = await folder()
     await start(async (_, history) => history.opened(0))

@@ -2,6 +2,7 @@ import { type BulkChange, ClusterError, errorText, IpfsPinStatus, pinOf } from '
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { defaultHistorySettings } from '../../../peer-kit/src/settings/history.ts'
 import { dagOf, noise } from '../../../replica/test/capacity/dags.ts'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { file } from '../../../replica/test/support/uploads.ts'
 import { actAsGo } from '../support/act-as.ts'
 import { PEERS, World, type WorldOptions } from '../support/world.ts'
@@ -153,6 +154,16 @@ it('a replica stays if its pin is edited and then moved while IPFS is down, unti
   world.peer(1).ipfs.heal()
   await world.clock.advance(600_000)
   expect(ipfs.pinned.has(dag.cid)).toBe(false)
+})
+
+it('of the unwanted IPFS pins, a recovery removes only those that the cluster created', async () => {
+  const byHand = cidOf('pinned by hand')
+  const { ipfs, ledger, cluster } = await start()
+  for (const cid of [byHand, dag.cid]) ipfs.pinned.set(cid, IpfsPinStatus.recursive)
+  await ledger.set(dag.cid, 'held')
+  await world.run(Array.fromAsync(cluster.recoverAll({})))
+  await world.clock.advance(1_000)
+  expect([...ipfs.pinned.keys()]).toEqual([byHand])
 })
 
 describe('explaining a CID', () => {

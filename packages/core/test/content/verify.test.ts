@@ -21,7 +21,7 @@ const verified = async (options = {}): Promise<PinsetCheck[]> => {
   const answers = (await world.run(Array.fromAsync(world.first.cluster.verify(options)))).flat()
   return answers.sort((x, y) => PEERS.indexOf(x.peer as never) - PEERS.indexOf(y.peer as never))
 }
-const statusOn = async (index: number) => (await world.peer(index).tracker.status(a)).status
+const statusOn = async (index: number) => (await world.peer(index).local.status(a, { from: PEERS[0] })).status
 
 describe('comparing the pinset with what IPFS holds', () => {
   it('reports how much each peer checked, and no faults', async () => {

@@ -1022,16 +1022,6 @@ describe('restart', () => {
 describe('the sweep', () => {
   beforeEach(() => start())
 
-  it('removes unwanted pins, but only those that the cluster created', async () => {
-    const own = cidOf('pinned by hand')
-    ipfs.pinned.set(own, 3)
-    ipfs.pinned.set(a, 3)
-    ledger.marks.set(a, 'held')
-    expect((await collect(tracker.recoverAll())).map(({ cid }) => cid)).toEqual([a])
-    await settle()
-    expect([...ipfs.pinned.keys()]).toEqual([own])
-  })
-
   it('finds what IPFS lost and pins it again', async () => {
     state.pin(pinOf(a))
     await settle()

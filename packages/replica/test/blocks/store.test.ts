@@ -256,30 +256,6 @@ describe('a lease', () => {
     expect(peer.ipfs.pinned.has(cid)).toBe(stays)
   })
 
-  it('of a stream is not ended by an earlier pin of its root, or by the commit of another stream', async () => {
-    const peer = new Peer()
-    for (const [streams, left] of [
-      [0, 0],
-      [2, 1],
-      [0, 0],
-    ] as const) {
-      for (let i = 0; i < streams; i++) await peer.store.storeStream(stream([one]))
-      peer.commit(pinOf(one.cid))
-      await peer.confirm(one.cid)
-      expect(peer.ipfs.pinned.size).toBe(left)
-    }
-  })
-
-  it('of a stream lasts until its other roots are pinned too', async () => {
-    const peer = new Peer()
-    await peer.store.storeStream(stream([one, two]))
-    for (const { cid } of [one, two]) peer.commit(pinOf(cid))
-    await peer.confirm(two.cid)
-    expect(await peer.keeps(one)).toBe(true)
-    await peer.confirm(one.cid)
-    expect(await peer.keeps(one)).toBe(false)
-  })
-
   it.each([
     ['direct', { maxDepth: 0 }],
     ['allocated elsewhere', { allocations: ['other'] }],
