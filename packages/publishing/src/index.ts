@@ -25,4 +25,4 @@
  */
 
 export { assertPublishable, checkNewLink, type PublishDeps } from './check/check.ts'
-export { createPublishing, type Publishing, type PublishingDeps } from './publishing.ts'
+export { createPublishing, type Publishing } from './publishing.ts'

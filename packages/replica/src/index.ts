@@ -30,9 +30,6 @@ export { Reclaimer } from './capacity/reclaimer.ts'
 export {
   defaultReserve,
   isFull,
-  type MeasureSpaceDeps,
-  measureSpace,
-  min,
   type Space,
   type SpaceDeps,
   spaceOf,
@@ -42,20 +39,16 @@ export { FolderDisk, type StateDisk } from './capacity/state-disk.ts'
 export { usableBytesOf } from './capacity/usable.ts'
 export { createCapacity, type ReplicaCapacity } from './create-capacity.ts'
 export { createStorage, type ReplicaStorage } from './create-storage.ts'
-export type { UndoDeps } from './history/deps.ts'
+export { createUndo, type Undo } from './create-undo.ts'
 export { formerPin, type StoredEntry } from './history/entry.ts'
 export { migrateTrash } from './history/former-trash.ts'
 export { type GracePeriod, isStartedBy } from './history/grace-periods.ts'
 export { type AutoGcState, History } from './history/history.ts'
-export { HistoryMaintenance } from './history/maintenance.ts'
-export { purgeAll, purgeHere } from './history/purge.ts'
-export { completeHistory, formerPins } from './history/queries.ts'
 export {
   type HistoryStores,
   memoryHistoryStores,
   type TemporaryStore,
 } from './history/stores.ts'
-export { historyPage } from './history/sync.ts'
 export type {
   Hold,
   HoldReason,
@@ -67,7 +60,7 @@ export type {
 export { type ReplicaStores, replicaStoresIn } from './stores.ts'
 export { defaultTrackerConfig, type TrackerConfig } from './tracker/config.ts'
 export type { ControlledTracker } from './tracker/controlled-tracker.ts'
-export type { PinNeeds, Retention, TrackerDeps, UnpinOptions } from './tracker/deps.ts'
+export type { PinNeeds, Retention, UnpinOptions } from './tracker/deps.ts'
 export { confirms, hadReplica, isDamaged, isPin, Ledger } from './tracker/ledger.ts'
 export { LevelLedger } from './tracker/level-ledger.ts'
 export { MemoryLedger } from './tracker/memory-ledger.ts'

@@ -11,8 +11,9 @@ import type {
 } from '@cluster/interface'
 import type { ConsensusPolicy, PartSettings, Reads, Writes } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
+import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import type { PublishDeps } from '@cluster/publishing'
-import type { Capacity, History, UndoDeps } from '@cluster/replica'
+import type { Capacity, History, Undo } from '@cluster/replica'
 import type { Holdings } from '../holdings/service.ts'
 import type { BackupGuard, PeerNames } from '../membership/peers/index.ts'
 import type { Placement } from '../placement/index.ts'
@@ -44,12 +45,13 @@ export interface ExpiryDeps extends WriteDeps {
 }
 
 /** For backups, restores and undo. */
-export type BulkDeps = WriteDeps &
-  UndoDeps & {
-    readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'stateAge' | 'status' | 'formerPins'>
-    readonly holdings: Pick<Holdings, 'ask' | 'verdicts'>
-    readonly peerNames: Pick<PeerNames, 'nameOf'>
-    readonly backupGuard: Pick<BackupGuard, 'assertMaySave'>
-    /** Opens a point-in-time view of the whole pinset. The caller must close it. */
-    readonly view: (options: AbortOptions) => Promise<PinsetView>
-  }
+export type BulkDeps = WriteDeps & {
+  readonly remote: Pick<RemotePeers, 'releaseOf'>
+  readonly undo: Pick<Undo, 'complete' | 'formerPins'>
+  readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'stateAge' | 'status' | 'formerPins'>
+  readonly holdings: Pick<Holdings, 'ask' | 'verdicts'>
+  readonly peerNames: Pick<PeerNames, 'nameOf'>
+  readonly backupGuard: Pick<BackupGuard, 'assertMaySave'>
+  /** Opens a point-in-time view of the whole pinset. The caller must close it. */
+  readonly view: (options: AbortOptions) => Promise<PinsetView>
+}

@@ -29,7 +29,7 @@ import {
   withLinkOf,
 } from '@cluster/peer-kit'
 import { isPart, keyOfRecord } from '@cluster/pinset'
-import { completeHistory, formerPin, isStartedBy, type StoredEntry } from '@cluster/replica'
+import { formerPin, isStartedBy, type StoredEntry } from '@cluster/replica'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { asUndone } from './bulk/former-claim.ts'
 import type { BulkDeps } from './deps.ts'
@@ -154,7 +154,7 @@ function withChange(later: OperationSummary | undefined, earlier: Change): Opera
 /** Merges the two histories by log index, since the clocks of the peers may contradict the order of the changes. */
 async function* allChanges(deps: BulkDeps, filter: Filter): AsyncGenerator<readonly Change[]> {
   const { cid, operation, name: _, ...options } = filter
-  await completeHistory(deps, options)
+  await deps.undo.complete(options)
   const requests = await adminsEntries(deps, operation, options)
   const key = cid === undefined ? undefined : cidToBytes(cid)
   const matches = ({ operation: { id }, record }: StoredEntry) =>

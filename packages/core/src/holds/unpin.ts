@@ -1,21 +1,23 @@
-import { type AbortOptions, type CidText, ClusterError, type Pin } from '@cluster/interface'
+import { type AbortOptions, type CidText, ClusterError, type Pin, type StateReader } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import { type IpfsPort, type IpfsRemoval, isPinnedDirectly, isPinnedRecursively } from '@cluster/peer-kit/ipfs'
 import type {
   BlockStore,
   Hold,
+  Ledger,
   Outcome,
   PinNeeds,
   ReplicaChecker,
   Retention,
-  TrackerDeps,
   UnpinOptions,
 } from '@cluster/replica'
 import { unlessAborted } from '@cluster/runtime'
 import type { AutoGc } from './auto-gc.ts'
 import type { HoldRegistry } from './registry.ts'
 
-export interface ReplicaRetentionDeps extends Pick<TrackerDeps, 'state' | 'ledger'> {
+export interface ReplicaRetentionDeps {
+  readonly state: Pick<StateReader, 'get'>
+  readonly ledger: Ledger
   readonly holds: Pick<HoldRegistry, 'peek' | 'lookUp'>
   readonly policy: Pick<ConsensusPolicy, 'sync' | 'catchUp'>
   readonly ipfs: Pick<IpfsPort, 'pinLsCid'> & Pick<IpfsRemoval, 'unpin'>

@@ -2,7 +2,6 @@ import { type AbortOptions, assertNotDiverged, ClusterError } from '@cluster/int
 import { PEER_CALL_NAMES } from '@cluster/interface/api'
 import type { LocalPeer, Progress, ProgressQuestion } from '@cluster/peer-kit/rpc'
 import { RUN_BYTES } from '@cluster/peer-kit/rpc'
-import { historyPage, purgeHere } from '@cluster/replica'
 import { collectLocalGarbage } from '../content/index.ts'
 import { allPeers, ownInfo, ownLinks } from '../membership/peers/index.ts'
 import { sealBatch } from '../placement/unshared-writes.ts'
@@ -40,7 +39,7 @@ function accountCallsOf(
 /** Implements the RPC methods that other peers call on this one. */
 export const localPeerOf = (deps: LocalPeerDeps, features: Features): LocalPeer => {
   const { gatedTracker: tracker, watchedIpfs: ipfs, blockStore: store, consensus, peers, monitoring, placement } = deps
-  const { policy, checker, ownHoldings, clock, peersDeps, undoDeps, gcDeps } = deps
+  const { policy, checker, ownHoldings, clock, peersDeps, undo, gcDeps } = deps
   const collect = (options: { isForced?: boolean } & AbortOptions) =>
     policy.allowsRemoteGc
       ? collectLocalGarbage(gcDeps, options)
@@ -94,8 +93,8 @@ export const localPeerOf = (deps: LocalPeerDeps, features: Features): LocalPeer 
     webhooks: async (question) => deps.host.webhooks?.(question) ?? '',
     pinSizes: (cids) => deps.capacity.sizes.answer(cids),
     blockStream: (blocks, options) => store.storeStream(blocks, options),
-    history: (request, options) => historyPage(undoDeps, request, options),
-    purge: (operation, options) => purgeHere(undoDeps, operation, options),
+    history: undo.page,
+    purge: undo.purgeHere,
     sealBatch: (options) => sealBatch({ policy, clock }, options),
     ...register(['storeAll', 'missingBlocks', 'beginUpload', 'storeBatch', 'completeDags', 'endUpload'], [store]),
     ...register(['status', 'holdings', 'storesWhole', 'orphans', 'hasContent', 'readReplica'], [ownHoldings]),

@@ -1,5 +1,6 @@
 import { type Clock, errorText, type IpfsConnector } from '@cluster/interface'
-import { type DiskSpace, diskSpaceOf, type MeasureSpaceDeps, measureSpace } from '@cluster/replica'
+import { spacePortOf } from '@cluster/peer-kit/ipfs'
+import { type DiskSpace, diskSpaceOf, type SpaceDeps, spaceOf } from '@cluster/replica'
 import { Stopwatch, within } from '@cluster/runtime'
 
 export interface IpfsFacts {
@@ -12,8 +13,8 @@ export interface IpfsFacts {
   readonly storage: { readonly freeBytes: number; readonly totalBytes: number } | undefined
 }
 
-export interface PeerFactsDeps extends MeasureSpaceDeps {
-  readonly ipfs: MeasureSpaceDeps['ipfs'] & Pick<IpfsConnector, 'id'>
+export interface PeerFactsDeps extends Pick<SpaceDeps, 'freeBytes'> {
+  readonly ipfs: Pick<IpfsConnector, 'id' | 'repoStat' | 'isEmbedded'>
   /** The directory of the log and the pinset, unless they are in memory. */
   readonly stateFolder: string | undefined
   readonly clock: Clock
@@ -61,11 +62,11 @@ export class PeerFacts {
   }
 
   async #measure(): Promise<void> {
-    const deps = this.#deps
-    const { clock } = deps
+    const { clock, ipfs } = this.#deps
+    const deps = { ipfs: spacePortOf(ipfs), freeBytes: this.#deps.freeBytes }
     using work = new Stopwatch(clock)
     try {
-      const { used, free } = await within(clock, MEASURE_TIMEOUT_MS, {}, (to) => measureSpace(deps, undefined, to))
+      const { used, free } = await within(clock, MEASURE_TIMEOUT_MS, {}, (to) => spaceOf(deps, undefined, to))
       const freeBytes = Math.max(0, Number(free))
       this.#storage = { freeBytes, totalBytes: Number(used) + freeBytes }
       this.#reuseUntilMs = clock.monotonic() + work.read() * REUSE_FACTOR

@@ -17,7 +17,7 @@ import { Cached } from '@cluster/peer-kit'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import { overviewOf } from '@cluster/peer-kit/rpc'
 import type { Capacity } from '@cluster/replica'
-import { defaultReserve, min, usableBytesOf } from '@cluster/replica'
+import { defaultReserve, usableBytesOf } from '@cluster/replica'
 import { callAll } from '@cluster/runtime'
 import { type AdminStates, type BackupGuard, peerStateOf } from '../membership/peers/index.ts'
 import { AllocationCheck, type AllocationCheckDeps } from './allocation-check.ts'
@@ -136,7 +136,7 @@ export class Overview {
         state,
         isReachable: error === '' && ipfsError === '',
         isFull: capacity.isFull(peer),
-        freeBytes: free === undefined ? undefined : free - min(free, reserve),
+        freeBytes: free === undefined ? undefined : free > reserve ? free - reserve : 0n,
       }
     })
     return usableBytesOf(spaces, settings)

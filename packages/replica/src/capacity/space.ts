@@ -1,5 +1,5 @@
-import type { AbortOptions, IpfsConnector } from '@cluster/interface'
-import { type IpfsPort, spacePortOf } from '@cluster/peer-kit/ipfs'
+import type { AbortOptions } from '@cluster/interface'
+import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 
 const DEFAULT_RESERVE_DIVISOR = 20n
 const DEFAULT_RESERVE_MAX = 1_000_000_000n
@@ -37,22 +37,6 @@ export async function spaceOf(
   const working = free === freeOnDisk ? ipfs.workingSpace(used + free) : 0n
   const byDefault = usual > working ? usual : working
   return { used, free, freeOnDisk, reserve: reserveBytes === undefined ? byDefault : BigInt(reserveBytes) }
-}
-
-export interface MeasureSpaceDeps extends Pick<SpaceDeps, 'freeBytes'> {
-  ipfs: Pick<IpfsConnector, 'repoStat' | 'isEmbedded'>
-}
-
-/**
- * Measures the used and free space of a connector's repository. `reserveBytes` is the space that pins may not use. It
- * defaults to 5% of the capacity, but at most 1 GB.
- */
-export async function measureSpace(
-  { ipfs, freeBytes }: MeasureSpaceDeps,
-  reserveBytes: number | undefined,
-  options: AbortOptions,
-): Promise<Space> {
-  return spaceOf({ ipfs: spacePortOf(ipfs), freeBytes }, reserveBytes, options)
 }
 
 export const defaultReserve = (capacity: bigint): bigint => min(capacity / DEFAULT_RESERVE_DIVISOR, DEFAULT_RESERVE_MAX)

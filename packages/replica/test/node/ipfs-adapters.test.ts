@@ -1,7 +1,7 @@
 import { type IpfsConnector, pinOf } from '@cluster/interface'
 import { describe, expect, it, vi } from 'vitest'
 import { ipfsPortOf } from '../../../peer-kit/src/ipfs/index.ts'
-import { measureSpace } from '../../src/capacity/space.ts'
+import { spaceOf } from '../../src/capacity/space.ts'
 import { cidOf } from '../support/cids.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 
@@ -71,7 +71,7 @@ describe.each([
     expect(ipfs.spaceLimit({ free: 1n, freeOnDisk: 2n })).toBe(isShared ? 2n : 1n)
     expect(ipfs.diskAdvice() === '').toBe(isInProcess)
     fake.repo = { repoSize: 998n, storageMax: 10_000n }
-    const { reserve } = await measureSpace({ ipfs: fake, freeBytes }, undefined, {})
+    const { reserve } = await spaceOf({ ipfs, freeBytes }, undefined, {})
     expect(reserve).toBe(isInProcess ? 500n : 50n)
   })
 })

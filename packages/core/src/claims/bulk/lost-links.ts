@@ -16,7 +16,6 @@ import {
 } from '@cluster/interface'
 import { accountRows, type Step, withLinkOf } from '@cluster/peer-kit'
 import { CidSet } from '@cluster/pinset'
-import { formerPins } from '@cluster/replica'
 import type { BulkDeps } from '../deps.ts'
 import { PHASES, type Plan } from './plan.ts'
 
@@ -74,7 +73,7 @@ export async function planLinks(deps: BulkDeps, plan: Plan, source: LinkSource, 
 async function cidsInHistory(deps: BulkDeps, { signal }: AbortOptions): Promise<CidSet> {
   const options = signal ? { signal } : {}
   const cids = new CidSet()
-  for await (const entries of formerPins(deps, options))
+  for await (const entries of deps.undo.formerPins(options))
     for (const { pin } of entries) if (showsUse(pin)) cids.add(pin.cid)
   for await (const chunk of scanHistory(accountRows(deps.consensus), {}, options))
     for (const { former } of chunk) if (former.request !== undefined) cids.add(former.request.cid)

@@ -26,7 +26,6 @@ import {
   type Update,
 } from '@cluster/peer-kit'
 import { differingKeys, isPart } from '@cluster/pinset'
-import { formerPins } from '@cluster/replica'
 import type { BulkDeps } from '../deps.ts'
 import { type PlanOptions, planPin, planReallocation, refuse, withFactors } from '../pin.ts'
 import { assertNoRecord } from '../record-pins.ts'
@@ -83,7 +82,10 @@ export class PlainPins implements ClaimStore {
       yield pins.flatMap((pin) => (pin === undefined ? [pin] : ownPins([pin])))
     }
     if (isKnown) return
-    for await (const entries of formerPins(this.#deps, { ...options, ...(operation !== undefined && { operation }) }))
+    for await (const entries of this.#deps.undo.formerPins({
+      ...options,
+      ...(operation !== undefined && { operation }),
+    }))
       yield ownPins(entries.map(({ pin }) => pin))
   }
 

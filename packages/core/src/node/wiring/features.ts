@@ -1,6 +1,5 @@
 import { ADMIN_ACCOUNT, type Operations } from '@cluster/interface'
 import { ipfsPathOf } from '@cluster/peer-kit'
-import { purgeAll } from '@cluster/replica'
 import { claimHandlers, restorePins } from '../../claims/index.ts'
 import { contentHandlers } from '../../content/index.ts'
 import type { MembershipParts } from './membership.ts'
@@ -9,7 +8,7 @@ import type { StorageParts } from './storage.ts'
 
 /** The objects whose methods are the handlers of operations. */
 export function featuresOf(parts: ServiceParts & Pick<MembershipParts, 'invitations'> & Pick<StorageParts, 'sender'>) {
-  const { placement, accounts, pinsDeps, undoDeps } = parts
+  const { placement, accounts, pinsDeps, undo } = parts
   return [
     parts.peers,
     parts.invitations,
@@ -23,7 +22,7 @@ export function featuresOf(parts: ServiceParts & Pick<MembershipParts, 'invitati
     {
       restore: (backup, options) => restorePins(pinsDeps, accounts.administrator, backup, options),
     } satisfies Partial<Operations>,
-    { purge: (options) => purgeAll(undoDeps, options) } satisfies Partial<Operations>,
+    { purge: undo.purgeAll } satisfies Partial<Operations>,
     contentHandlers({
       ...parts,
       upload: accounts.upload,

@@ -8,19 +8,18 @@ export interface PinParts {
 
 export function wirePins(
   inputs: ServiceInputs,
-  { placement, status }: Pick<PinsDeps, 'placement' | 'status'>,
+  { placement, status, undo }: Pick<PinsDeps, 'placement' | 'status' | 'undo'>,
 ): PinParts {
   const { self, clock, remote, settings, logger, consensus, history } = inputs.common
   const { peerSet, gatedPinset, view, changes, policy, steadyClock } = inputs.common
   const { capacity } = inputs.capacity
   const { monitor, peerNames, backupGuard } = inputs.membership
-  const { gatedTracker, reader, watchedIpfs } = inputs.storage
+  const { reader, watchedIpfs } = inputs.storage
   const deps: PinsDeps = {
     backupGuard,
     self,
     state: gatedPinset,
     ipfs: watchedIpfs,
-    tracker: gatedTracker,
     view,
     changes,
     settings,
@@ -35,6 +34,7 @@ export function wirePins(
     monitor,
     placement,
     status,
+    undo,
     remote,
     clock,
     steadyClock,

@@ -1,10 +1,11 @@
 import type { AccountService } from '@cluster/account-service'
 import type { Publishing } from '@cluster/publishing'
+import type { Undo } from '@cluster/replica'
 import type { Placement } from '../../../placement/index.ts'
 import type { StatusService } from '../../../status/index.ts'
 import { wireAccounts } from './accounts.ts'
 import { type CollectionParts, type ContentParts, wireCollection, wireContent } from './content.ts'
-import { type HistoryParts, wireHistory } from './history.ts'
+import { wireUndo } from './history.ts'
 import type { ServiceInputs } from './inputs.ts'
 import { type PeerParts, wirePeers } from './peers.ts'
 import { type PinParts, wirePins } from './pins.ts'
@@ -13,7 +14,8 @@ import { wirePublishing } from './publishing.ts'
 import { wireStatus } from './status.ts'
 
 /** A part that is named `…Deps` holds the dependencies of use cases that are functions. */
-export interface ServiceParts extends PeerParts, HistoryParts, PinParts, ContentParts, CollectionParts {
+export interface ServiceParts extends PeerParts, PinParts, ContentParts, CollectionParts {
+  readonly undo: Undo
   readonly placement: Placement
   readonly status: StatusService
   readonly publishing: Publishing
@@ -23,15 +25,15 @@ export interface ServiceParts extends PeerParts, HistoryParts, PinParts, Content
 /** What users and other peers call. The earlier groups must have loaded their stored state. */
 export function wireServices(inputs: ServiceInputs): ServiceParts {
   const members = wirePeers(inputs)
-  const history = wireHistory(inputs)
+  const undo = wireUndo(inputs)
   const placement = wirePlacement(inputs, members.peers)
   const following = { isInUse: false, failures: [] }
   const status = wireStatus(inputs, { monitoring: members.monitoring, placement, following })
-  const { pins, pinsDeps } = wirePins(inputs, { placement, status })
+  const { pins, pinsDeps } = wirePins(inputs, { placement, status, undo })
   const content = wireContent(inputs, { pins, placement })
   const publishing = wirePublishing(inputs, content.addDeps)
   const sites = { of: publishing.sitesOf }
   const accounts = wireAccounts(inputs, { placement, status, pins, pinsDeps, sites, following, ...content })
   const collection = wireCollection(inputs, pins)
-  return { ...members, ...history, placement, status, pins, pinsDeps, publishing, accounts, ...content, ...collection }
+  return { ...members, undo, placement, status, pins, pinsDeps, publishing, accounts, ...content, ...collection }
 }
