@@ -11,7 +11,7 @@ const { Script } = require('node:vm')
 
 const file = join(__dirname, 'program.cjs')
 const isDaemon = process.argv.includes(process.argv[1]?.endsWith('ipfs-cluster-follow.cjs') ? 'run' : 'daemon')
-const isBackup = process.execArgv.includes('--max-semi-space-size=4')
+const isBackup = process.argv[1]?.endsWith('ipfs-cluster-ctl.cjs') && process.execArgv.length > 0
 // The daemon runs ten times as much code as other commands, so it has its own code cache to keep their cache small.
 // So has ctl's backup, because its launcher adds V8 flags, and V8 rejects a cache that was written with other flags.
 // Caches are also per CPU architecture, because V8 would wrongly accept one from another architecture.
