@@ -5,6 +5,7 @@ import { Loans } from '@cluster/runtime/buffers'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { dagImport, FIRST_PART, FOOT, multipartOf, NEXT_PART } from './dag-import.ts'
+import type { Flusher } from './flusher.ts'
 import { HeldBlocks, ImportedLinks } from './held-blocks.ts'
 import { carOf, holdersOf, RootFinder, sectionHeadOf } from './hold.ts'
 import type { KuboRpc } from './rpc.ts'
@@ -41,11 +42,13 @@ interface Counts {
 /** Stores blocks with `dag/import`, which takes half as long as `block/put` for small blocks. */
 export class BlockWriter {
   readonly #rpc: KuboRpc
+  readonly #flusher: Pick<Flusher, 'flush'> | undefined
   #held = new HeldBlocks()
   #outages = 0
 
-  constructor(rpc: KuboRpc) {
+  constructor(rpc: KuboRpc, flusher?: Pick<Flusher, 'flush'>) {
     this.#rpc = rpc
+    this.#flusher = flusher
   }
 
   /** Empty after each outage, in which Kubo may have lost blocks or pins. */
@@ -95,8 +98,10 @@ export class BlockWriter {
       loans[Symbol.dispose]()
       using deadline = new Deadline(this.#rpc.clock, 0, { signal: reading.signal })
       const pinFailure = await dagImport(this.#rpc, body, () => counts.sent, deadline)
-      if (links !== undefined && pinFailure === undefined && counts.last !== undefined)
-        this.held.add(counts.last, links)
+      // An outage during the flush replaces `this.held`, and so forgets this import too.
+      const { held } = this
+      await this.#flusher?.flush({ signal: reading.signal })
+      if (links !== undefined && pinFailure === undefined && counts.last !== undefined) held.add(counts.last, links)
     } finally {
       request.resolve()
       signal?.removeEventListener('abort', onAbort)

@@ -169,7 +169,7 @@ export class KuboConnector implements IpfsConnector {
     this.#release = new Release(deps)
     this.#flusher = new Flusher({ rpc: this.#rpc, clock, log, inspect: () => this.#durability({}) })
     this.#disk = diskOf(this.#rpc, this.#release, this.#flusher, deps.timeoutMs)
-    this.#blocks = new BlockWriter(this.#rpc)
+    this.#blocks = new BlockWriter(this.#rpc, this.#flusher)
     this.#names = new PinNames({ ...deps, release: this.#release })
     this.#recursive = new PinList(deps, 'recursive')
     this.#direct = new PinList(deps, 'direct')
@@ -203,17 +203,18 @@ export class KuboConnector implements IpfsConnector {
   async pin(pin: Pin, options: PinCallOptions & PinLocalOptions = {}): Promise<void> {
     const cid = canonicalCid(pin.cid)
     if (pin.maxDepth !== 0 && this.#blocks.held.takePinned(cid)) return
-    if (!(await this.#isPinned(cid, pin.maxDepth, options))) await this.#pin(pin, cid, options)
+    const isPinned = await this.#isPinned(cid, pin.maxDepth, options)
     // A pin that exists may be as new: a user's, or that of an attempt which was interrupted before its flush.
-    await this.#flusher.flush(options)
+    if (isPinned) return this.#flusher.flush(options)
+    if (options.isOffline && this.#blocks.held.take(cid)) return this.#pin(pin, cid, { ...options, isHeld: true })
+    await this.#flusher.alongside(options, (onProgress) => this.#pin(pin, cid, { ...options, onProgress }))
   }
 
-  async #pin(pin: Pin, cid: CidText, options: PinCallOptions & PinLocalOptions): Promise<void> {
+  async #pin(pin: Pin, cid: CidText, options: PinCallOptions & PinLocalOptions & { isHeld?: true }): Promise<void> {
     this.#changed()
     void dialOrigins(pin, (address) => this.#dialOrigin(address, options), this.#clock, options)
     const call = { rpc: this.#rpc, clock: this.#clock, pinTimeoutMs: this.#config.pin_timeout }
-    if (options.isOffline && !this.#blocks.held.take(cid))
-      await expectLocal(call, cid, { ...options, depth: pin.maxDepth })
+    if (options.isOffline && !options.isHeld) await expectLocal(call, cid, { ...options, depth: pin.maxDepth })
     const [direct] = pin.maxDepth === 0 ? [] : (await this.#usersDirect([cid], options)).values()
     const name = direct === undefined ? NAME : nameOver(direct)
     // `pin/update` always pins recursively and copies the name of the old pin. So use it only if the new pin should be
@@ -301,15 +302,15 @@ export class KuboConnector implements IpfsConnector {
   }
 
   async pinLocal(cids: readonly CidText[], options: PinLocalOptions = {}): Promise<void> {
-    await this.#pinLocal(cids, options)
-    await this.#flusher.flush(options)
+    const all = cids.map(canonicalCid)
+    const unflushed = all.filter((cid) => !this.#blocks.held.take(cid))
+    await this.#pinLocal(all, options)
+    if (unflushed.length > 0) await this.#flusher.flush(options)
   }
 
-  async #pinLocal(cids: readonly CidText[], options: PinLocalOptions): Promise<void> {
+  async #pinLocal(all: readonly CidText[], options: PinLocalOptions): Promise<void> {
     const call = { rpc: this.#rpc, clock: this.#clock, pinTimeoutMs: LOCAL_TIMEOUT_MS }
     // Skip CIDs that are already pinned; Kubo would remove those pins and recreate them under another name.
-    const all = cids.map(canonicalCid)
-    for (const cid of all) this.#blocks.held.take(cid)
     const maybe = await this.#recursive.mayHave(all, options)
     const pinned = await pinnedAmong(this.#rpc, maybe, this.#config.ipfs_request_timeout, options.signal)
     const missing = all.filter((cid) => !pinned.has(cid))
@@ -543,7 +544,6 @@ export class KuboConnector implements IpfsConnector {
     } catch (cause) {
       throw await this.#putFailure(cause, options)
     }
-    await this.#flusher.flush(options)
     this.#changed()
   }
 

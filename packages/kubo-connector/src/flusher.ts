@@ -1,4 +1,11 @@
-import { type AbortOptions, type Clock, ClusterError, errorText, type Logger } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type Clock,
+  ClusterError,
+  errorText,
+  type Logger,
+  type PinCallOptions,
+} from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
 import { DiskSync } from './disk-sync.ts'
 import type { KuboRpc } from './rpc.ts'
@@ -13,6 +20,8 @@ export type Durability =
 
 /** Kubo may be restarted with another configuration between two requests. */
 const DURABILITY_TTL_MS = 60_000
+/** A download is flushed each time that it has grown by this many blocks, which are 16 MiB of a large file. */
+const EARLY_FLUSH_BLOCKS = 64
 
 interface FlusherDeps {
   readonly rpc: Pick<KuboRpc, 'outages'>
@@ -49,6 +58,29 @@ export class Flusher {
       this.#last = this.#next.catch(() => {})
     }
     return unlessAborted(this.#next, signal)
+  }
+
+  /** Flushes after a download, and also while it runs, so that little is left to write at its end. */
+  async alongside(
+    options: PinCallOptions,
+    download: (onProgress: NonNullable<PinCallOptions['onProgress']>) => Promise<void>,
+  ): Promise<void> {
+    let flushed = 0
+    let failure: unknown
+    let early: Promise<void> | undefined
+    await download((progress) => {
+      options.onProgress?.(progress)
+      const { blocks = 0 } = progress
+      if (blocks < flushed + EARLY_FLUSH_BLOCKS) return
+      flushed = blocks
+      early = this.flush({}).catch((err: unknown) => {
+        failure ??= err
+      })
+    })
+    await this.flush(options)
+    await early
+    // The kernel reports a failed write only once, so a later flush would succeed.
+    if (failure !== undefined) throw failure
   }
 
   stop(): void {

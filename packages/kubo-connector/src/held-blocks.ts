@@ -31,8 +31,8 @@ export class ImportedLinks {
 }
 
 /**
- * The blocks that Kubo is known to have, because a pinned node has linked to them since their import with `pinsLast`. A
- * DAG of such blocks can be pinned without first making Kubo read all of it.
+ * The blocks that Kubo is known to have on disk, because a pinned node has linked to them since their import with
+ * `pinsLast`. A DAG of such blocks can be pinned without first making Kubo read all of it, and without another flush.
  */
 export class HeldBlocks {
   readonly #linksOf = new Map<CidText, readonly CidText[]>()
@@ -40,7 +40,7 @@ export class HeldBlocks {
   readonly #pinned = new Set<CidText>()
   #entries = 0
 
-  /** Call when Kubo has imported the blocks, and pinned the node. */
+  /** Call when Kubo has imported the blocks and pinned the node, and its disk has been flushed. */
   add(node: Block, imported: ImportedLinks): void {
     const cid = parseCid(node.cid)
     const linked = new Set(cid.code === dagCbor.code ? linksOf(cid, node.data).map(keyOf) : [])

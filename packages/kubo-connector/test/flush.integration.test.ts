@@ -5,7 +5,10 @@ import { rawBlock, stream } from '@cluster/connector-kit/testing'
 import { pinOf } from '@cluster/interface'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
 import { eventually, FakeKubo, MemoryLogger, VirtualClock } from '@cluster/testkit'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import * as dagCbor from '@ipld/dag-cbor'
+import { CID } from 'multiformats/cid'
+import { identity } from 'multiformats/hashes/identity'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 
 const [a, b, c] = [rawBlock('a'), rawBlock('b'), rawBlock('c')]
 /** Stands in for `sync`. It logs its arguments, waits while the file `hold` exists, and fails if `fail` does. */
@@ -52,6 +55,43 @@ it.each<[string, (kubo: KuboConnector) => Promise<void>]>([
   rmSync(at('fail'))
   await write(kubo)
   expect(flushes()).toEqual(Array(3).fill(`-f ${at('disk')}`))
+})
+
+it('flushes a download while it runs, and fails the pin if only that flush has failed', async () => {
+  const { kubo, fake, at, flushes } = await open()
+  fake.contents.set(a.cid, { type: 'missing', afterBlocks: 70 })
+  writeFileSync(at('fail'), '')
+  const pin = kubo.pin(pinOf(a.cid)).catch((err: unknown) => err)
+  await eventually(() => flushes().length === 1)
+  // Flushes run in turn, so the early one has ended with this one.
+  await expect(kubo.blockPut(stream([b]))).rejects.toMatchObject({ code: 'IPFS_FAILED' })
+  rmSync(at('fail'))
+  fake.contents.delete(a.cid)
+  expect(await pin).toMatchObject({ code: 'IPFS_FAILED', message: expect.stringContaining('cannot flush') })
+  expect(flushes()).toHaveLength(3)
+})
+
+describe.each<[string, (kubo: KuboConnector) => Promise<void>]>([
+  ['a pin', (kubo) => kubo.pin(pinOf(a.cid), { isOffline: true })],
+  ['a batch of pins', (kubo) => kubo.pinLocal([a.cid])],
+])('%s of an upload', (_, pin) => {
+  const data = dagCbor.encode([CID.parse(a.cid)])
+  const lease = { cid: CID.createV1(dagCbor.code, identity.digest(data)).toString(), data }
+  const upload = (kubo: KuboConnector) => kubo.blockPut(stream([a, lease]), { pinsLast: true })
+
+  it('needs no second flush', async () => {
+    const { kubo, fake, flushes } = await open()
+    await upload(kubo)
+    await pin(kubo)
+    expect([flushes().length, fake.repo.pins.get(a.cid)]).toEqual([1, 'recursive'])
+  })
+
+  it('is flushed if the upload was not', async () => {
+    const { kubo, at } = await open()
+    writeFileSync(at('fail'), '')
+    await expect(upload(kubo)).rejects.toThrow('cannot flush')
+    await expect(pin(kubo)).rejects.toThrow('cannot flush')
+  })
 })
 
 it('flushes all disks if it cannot open the directory', async () => {
