@@ -27,12 +27,13 @@ Paused: no
 })
 
 it('moves --watch says what it waits for, and ends when nothing is left', async () => {
-  const states = [{ ...BUSY, isPaused: true }, IDLE]
+  const states = [{ ...BUSY, isPaused: true }, { ...IDLE, surplus: { pins: 1, bytes: 5 } }, IDLE]
   const run = await serve({
     moves: async () => states.shift(),
     replicaHealth: async () => ({ underReplicated: 0, unavailable: 0 }),
   })
   expect(await run('moves', '--watch')).toMatchObject({ code: 0, stderr: PAUSED, stdout: /^Copying: 0 pins/ })
+  expect(states).toEqual([])
 })
 
 it('moves --watch does not report success while a pin still needs a copy', async () => {

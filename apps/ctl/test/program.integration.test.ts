@@ -730,6 +730,7 @@ it('commands lists all commands', async () => {
       'moves pause',
       'moves resume',
       'moves limit',
+      ...['', ' set', ' unset'].map((word) => `replication${word}`),
       'save',
       'files',
       'files add',

@@ -61,7 +61,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }}: Peers disagree on a shared setting, such as the API users or the default replication factors."
-          description: "Give each setting the same value in the service.json or `CLUSTER_*` variables of every peer. A password and its hash count as the same value. Then run `ipfs-cluster-ctl config reload` on each changed peer, and restart it if that says so."
+          description: "Give each setting the same value in the service.json or `CLUSTER_*` variables of every peer. A password and its hash count as the same value. Then run `ipfs-cluster-ctl config reload` on each changed peer, and restart it if that says so. `ipfs-cluster-ctl replication set` overrides the replication factors on all peers but older releases, which need its value in their service.json."
           runbook_url: docs/operations/runbook.md#clustersettingsdiffer
       - alert: ClusterPeerNotReady
         expr: |-
@@ -151,7 +151,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }}: Too few peers are eligible for the default replication factor. If that is -1, no peer can take a pin with a factor of its own."
-          description: "Fix the peers that are refused, add peers, or lower `replication_factor_min`. A peer needs free space, and each tag that `allocate_by` lists."
+          description: "Fix the peers that are refused, add peers, or lower the default with `ipfs-cluster-ctl replication set`. A peer needs free space, and each tag that `allocate_by` lists."
           runbook_url: docs/operations/runbook.md#clustercannotallocate
       - alert: ClusterPinsUnavailable
         expr: |-

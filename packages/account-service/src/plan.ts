@@ -7,6 +7,7 @@ import {
   badRequest,
   ClusterError,
   errorText,
+  type Factors,
   isClusterError,
   isEverywhere,
   millisOf,
@@ -59,7 +60,8 @@ export function checkedPin(deps: AccountDeps, account: string, { cid, ...options
     )
   if (expireAt !== undefined && (isPast(expireAt, deps.clock) || millisOf(expireAt) > TIME_MAX))
     throw badRequest('the expiry of a pin must be in the future, and before the year 10000')
-  const defaults = defaultFactors(deps, quota)
+  const { replicationFactorMin: min, replicationFactorMax: max } = deps.settings
+  const defaults = defaultFactors(deps, quota, { min, max })
   const pin = deps.pins.withFactors({
     ...given,
     origins,
@@ -93,8 +95,8 @@ function canonical(origin: string): string {
   }
 }
 
-function defaultFactors({ settings, peerSet }: AccountDeps, { replication }: Quota): { min: number; max: number } {
-  const { replicationFactorMin: min, replicationFactorMax: max } = settings
+/** What a quota makes of the cluster's default. */
+export function defaultFactors({ peerSet }: AccountDeps, { replication }: Quota, { min, max }: Factors): Factors {
   if (replication === undefined) return { min, max }
   if (max > 0) return { min: Math.min(min, replication), max: Math.min(max, replication) }
   // Like a pin for all peers, this one is accepted while a peer is down.

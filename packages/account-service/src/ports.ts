@@ -35,7 +35,7 @@ export interface Placement {
   allocate(pin: Pin, current: readonly PeerId[], options: AbortOptions): Promise<readonly PeerId[]>
   isUp(peer: PeerId): boolean
   bestCandidates(count: number): readonly PeerId[]
-  holdersToKeep(pin: Pin, min: number): readonly PeerId[] | undefined
+  holdersToKeep(pin: Pin, edited: Pin): readonly PeerId[] | undefined
   reserve(peers: readonly PeerId[], size?: number): void
   readonly versions: {
     pinsOf(

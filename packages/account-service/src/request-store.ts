@@ -9,6 +9,7 @@ import {
   isCurrent,
   isListed,
   occupantOf,
+  ownerNames,
   type RequestRecord,
   scanEntries,
   scanHistory,
@@ -21,6 +22,7 @@ import {
   changedOptions,
   claimOf,
   isRequestClaim,
+  type OwnedClaims,
   orWithOneReplica,
   type Preparing,
   pinOfRequest,
@@ -33,7 +35,7 @@ import {
 } from '@cluster/peer-kit'
 import { assertPresent } from './buckets/presence.ts'
 import type { AccountDeps } from './deps.ts'
-import { checkedPin, type Put, place, versionId } from './plan.ts'
+import { checkedPin, defaultFactors, type Put, place, versionId } from './plan.ts'
 import { ageKey, assertMayRename, finishRename, renamedTo, renamedVersion, startRename } from './rename.ts'
 import { keepOffSites } from './restored-version.ts'
 import { errorOf, formerAccountText } from './store.ts'
@@ -54,22 +56,14 @@ export function requestStore(requests: AccountRequests, { isAdmin = false } = {}
         (options?.followsRename ? renamedTo(store.tables, record) : undefined)
       return stored !== undefined && isCurrent(stored) ? claimOf(stored) : undefined
     },
-    // The oldest comes first, so that both names stand for the newest version if a rename stops between two versions.
-    async *list(selection, options) {
-      for await (const chunk of scanRequests(store.rows, account, options))
-        yield chunk.flatMap((each) =>
-          each.state === undefined ? claimOf(each, { order: ageKey(each, 'oldest') }) : [],
-        )
-      for await (const chunk of asksForObjects(selection) ? scanEntries(store.rows, account, options) : [])
-        yield chunk.flatMap((each) => (each.entry.kind === 'object' && isCurrent(each) ? claimOf(each) : []))
-    },
+    list: (selection, options) => claimsOf(deps, account, asksForObjects(selection), options),
     history: (operation, options) => formerRequests(deps, isAdmin ? undefined : account, operation, options),
     checked(edited, stored) {
       const { request } = asRequest(stored)
       if (request.entry !== undefined && changedOptions(stored, edited).some((key) => key !== 'replication'))
         throw badRequest('only the replication of an object can be edited: change anything else with an S3 client')
-      const pin = checkedPin(deps, account, edited)
-      const id = request.keep !== undefined && pin.name !== stored.name ? versionId(account, pin) : request.id
+      const pin = checkedPin(deps, request.account, edited)
+      const id = request.keep !== undefined && pin.name !== stored.name ? versionId(request.account, pin) : request.id
       // The log stores milliseconds.
       return claimOf(recordOfClaim({ ...pin, request: { ...request, id } }))
     },
@@ -87,6 +81,27 @@ export function requestStore(requests: AccountRequests, { isAdmin = false } = {}
       const outcomes = await store.commitAll(commands, options)
       return outcomes.map(({ refusal, isRecorded }) => ({ error: refusal && errorOf(refusal), isRecorded }))
     },
+  }
+}
+
+/** The oldest comes first, so that both names stand for the newest version if a rename stops between two versions. */
+async function* claimsOf(
+  { store }: AccountDeps,
+  account: string,
+  hasObjects: boolean,
+  options: AbortOptions,
+): AsyncGenerator<readonly Claim[]> {
+  for await (const chunk of scanRequests(store.rows, account, options))
+    yield chunk.flatMap((each) => (each.state === undefined ? claimOf(each, { order: ageKey(each, 'oldest') }) : []))
+  for await (const chunk of hasObjects ? scanEntries(store.rows, account, options) : [])
+    yield chunk.flatMap((each) => (each.entry.kind === 'object' && isCurrent(each) ? claimOf(each) : []))
+}
+
+export async function* allRequests(deps: AccountDeps, options: AbortOptions): AsyncGenerator<OwnedClaims> {
+  for (const account of await ownerNames(deps.store.rows, options)) {
+    const { quota = {} } = deps.store.find(account) ?? {}
+    for await (const claims of claimsOf(deps, account, true, options))
+      yield { claims, defaultOf: (factors) => defaultFactors(deps, quota, factors) }
   }
 }
 
@@ -179,7 +194,7 @@ async function update(deps: AccountDeps, { stored, edited }: Update, options: St
     throw new ClusterError('BAD_REQUEST', {
       why: `this version has the replication of the sharded pin ${held.cid}: edit that CID`,
     })
-  const hasPeers = isSharded || (held && deps.placement.holdersToKeep(held, edited.replicationFactorMin))
+  const hasPeers = isSharded || (held && deps.placement.holdersToKeep(held, edited))
   const allocations = needsPeers && !hasPeers ? await place(deps, account, edited, { ...options, isWrapped }) : []
   // `update` would make an older version the newest.
   const put: Put = { type: 'put', how: 'restore', request, allocations, operation }

@@ -10,7 +10,7 @@ import { NameFollower } from './leader/name-follower.ts'
 import { addUsageRecount } from './leader/recount.ts'
 import { ChargeSharing } from './leader/sharing.ts'
 import { RequestWatcher } from './leader/watcher.ts'
-import { requestStore } from './request-store.ts'
+import { allRequests, requestStore } from './request-store.ts'
 import { accountRecords } from './restore.ts'
 import { AccountStore } from './store.ts'
 import { TokenUses } from './token-uses.ts'
@@ -45,7 +45,11 @@ export class AccountService {
     this.api = new Accounts(deps, uses, upgrade)
     this.comparer = deps.comparer
     const own = new AccountRequests(deps, ADMIN_ACCOUNT, SCOPES)
-    this.administrator = { requests: requestStore(own, { isAdmin: true }), records: accountRecords(deps) }
+    this.administrator = {
+      requests: requestStore(own, { isAdmin: true }),
+      records: accountRecords(deps),
+      allRequests: (options) => allRequests(deps, options),
+    }
     this.upload = adminUpload(own)
     this.#feed = new RequestFeed(deps)
     if (deps.consensus.accountLog === undefined) return

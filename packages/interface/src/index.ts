@@ -94,6 +94,13 @@ export type {
   PinsetCheck,
   TrackerExplanation,
 } from './api/operations/pins.ts'
+export type {
+  DefaultReplication,
+  ExistingPins,
+  OwnReplication,
+  PeerReplication,
+  ReplicationPlan,
+} from './api/operations/replication.ts'
 export type { BlockedPins, PinFault } from './api/replica-json.ts'
 export {
   BACKUP_FORMAT,
@@ -161,6 +168,7 @@ export {
   isOneOf,
 } from './errors.ts'
 export { escapeControls } from './escape-controls.ts'
+export { FACTORS_SYNTAX, type Factors, FEWER_COPIES, formatFactors, parseFactors } from './factors.ts'
 export { decodeFileName, encodeFileName } from './file-name.ts'
 export { formatBytes } from './format-bytes.ts'
 export type {

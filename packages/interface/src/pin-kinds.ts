@@ -8,7 +8,7 @@ import { type Pin, PinType } from './pin.ts'
 import { isUnsetTime } from './time.ts'
 
 export const PinKey = {
-  /** `CID`: the pin stores a site, a takedown or a denylist. */
+  /** `CID`: the pin stores a site, a takedown, a denylist or a setting. */
   record: 'pin-record',
   recordKind: 'pin-record-kind',
   recordKey: 'pin-record-key',
@@ -78,8 +78,8 @@ export const PinKey = {
   versionOf: 'pin-version-of',
 } as const
 
-/** The values of `PinKey.recordKind`: a site, a takedown and a denylist. */
-export const RECORD_KINDS = ['site', 'block', 'list'] as const
+/** The values of `PinKey.recordKind`: a site, a takedown, a denylist and a setting of the cluster. */
+export const RECORD_KINDS = ['site', 'block', 'list', 'setting'] as const
 
 const USER_CHOICES: readonly string[] = [
   PinKey.placement,
@@ -212,20 +212,20 @@ export const withOwnCid = <T extends string | null>(
 export const isIncompleteVersion = ({ metadata }: Pick<Pin, 'metadata'>): boolean =>
   metadata[PinKey.incomplete] === 'true'
 
-/** Whether the pin stores a site, a takedown or a denylist. A request never does, nor a pin that only accounts request. */
+/** Whether the pin stores a site, a takedown, a denylist or a setting. A request never does, nor a pin that only accounts request. */
 export const isRecord = (pin: Pick<Pin, 'cid' | 'metadata'>): boolean =>
   pin.metadata[PinKey.record] === pin.cid &&
   !('request' in pin && pin.request !== undefined) &&
   (!wordsOf(pin, PinKey.requestedBy)?.length || wordsOf(pin, PinKey.ownOptions) !== undefined)
 
 /** A backup is no kind of pin: pinning a CID again drops every mark, so gateways recognize backups by their content. */
-export type PinKind = 'content' | 'upload' | 'part' | 'site' | 'takedown' | 'denylist'
+export type PinKind = 'content' | 'upload' | 'part' | 'site' | 'takedown' | 'denylist' | 'setting'
 
 export function kindOf(pin: Marked): PinKind {
   const { type, metadata, expireAt } = pin
   if (isRecord(pin)) {
     const stored = metadata[PinKey.recordKind]
-    if (stored === 'site') return 'site'
+    if (stored === 'site' || stored === 'setting') return stored
     return stored === 'list' ? 'denylist' : 'takedown'
   }
   if (type === PinType.shard || type === PinType.clusterDag) return 'part'
@@ -249,6 +249,7 @@ export interface PinRules {
 
 const SITE = { what: 'a site', command: 'sites' }
 const TAKEDOWN = { what: 'a takedown', command: 'denylist' }
+const SETTING = { what: 'the default replication', command: 'replication' }
 
 const RULES: Readonly<Record<PinKind, PinRules>> = {
   content: { isServed: true, isAnnounced: true, matchesFilters: true },
@@ -265,6 +266,14 @@ const RULES: Readonly<Record<PinKind, PinRules>> = {
   },
   // A denylist is pinned on all peers only so that gateways need not fetch it. One replica serves them all.
   denylist: { isServed: false, isAnnounced: false, matchesFilters: false, minReplicas: 1, managed: TAKEDOWN },
+  setting: {
+    isServed: false,
+    isAnnounced: false,
+    matchesFilters: false,
+    minReplicas: 1,
+    isInline: true,
+    managed: SETTING,
+  },
 }
 
 export const rulesOf = (pin: Marked): PinRules => RULES[kindOf(pin)]

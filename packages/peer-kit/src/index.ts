@@ -38,6 +38,7 @@ export type {
   Caller,
   ClaimHandlers,
   ClaimStore,
+  OwnedClaims,
   Preparing,
   RequestStore,
   StepOptions,

@@ -26,3 +26,4 @@
 
 export { assertPublishable, checkNewLink, type PublishDeps } from './check/check.ts'
 export { createPublishing, type Publishing } from './publishing.ts'
+export { type Entry, type RecordDeps, recordCid, recordOf, removeRecord, writeRecord } from './records.ts'

@@ -1,6 +1,6 @@
 /**
- * Sites and takedowns are stored as pins of the administrator, with their fields in the metadata. So they need no log
- * command of their own, work in crdt mode and beside Go peers, and are part of backups and the history.
+ * Sites, takedowns and settings are stored as pins of the administrator, with their fields in the metadata. So they need
+ * no log command of their own, work in crdt mode and beside Go peers, and are part of backups and the history.
  */
 
 import { hash } from 'node:crypto'
@@ -18,6 +18,7 @@ import {
   PinKey,
   pinMarks,
   pinOf,
+  type RECORD_KINDS,
   type StateReader,
 } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
@@ -34,7 +35,7 @@ import {
   type Writes,
 } from '@cluster/peer-kit'
 
-type Kind = 'site' | 'block' | 'list'
+type Kind = (typeof RECORD_KINDS)[number]
 type Fields = Readonly<Record<string, string>>
 
 export interface GatewayRecord {

@@ -19,6 +19,7 @@ const LOCAL: readonly Route[] = [ROUTES.login, ROUTES.logout, ROUTES.token, ROUT
 const INPUTS = new Map<Route, { query?: string; body?: string }>([
   [ROUTES.setNamedPin, { query: `cid=${CID}` }],
   [ROUTES.limitMoves, { query: 'bytes-per-second=1' }],
+  [ROUTES.replicationSet, { query: 'factors=2' }],
   [ROUTES.setSite, { query: 'name=blog' }],
   [ROUTES.removeSite, { query: 'subdomain=blog' }],
   [ROUTES.grantHost, { query: 'host=example.org&account=acme' }],

@@ -2,6 +2,7 @@ import {
   type BlockedPins,
   type ClusterApi,
   type ClusterOverview,
+  type Factors,
   type Invitation,
   type PeerCheck,
   type PinsetCheck,
@@ -80,6 +81,13 @@ const JSON_BODIES: Readonly<Record<string, string>> = {
   '/tokens/upload': '{"account":"acme","max_bytes":1}',
 }
 
+const EVERYWHERE = { min: -1, max: -1 }
+const REPLICATION = {
+  factors: EVERYWHERE,
+  isSet: true,
+  peers: [{ peer: OTHER, peername: 'other', source: 'cluster', factors: EVERYWHERE, configured: { min: 1, max: 2 } }],
+} as const
+
 /** A valid request for a route. */
 export const requestOf = ({ method, path, body }: Route): RawRequest => ({
   method,
@@ -90,6 +98,7 @@ export const requestOf = ({ method, path, body }: Route): RawRequest => ({
     .replace(':operation', OPERATION.operation)
     .replace('/names/:name', `/names/site?cid=${CID}`)
     .replace(':name', 'ping')
+    .replace(/^\/replication(\/plan)?$/, method === 'POST' || path.endsWith('plan') ? '$&?factors=2-3' : '$&')
     .replace('/moves/limit', '/moves/limit?bytes-per-second=1')
     .replace(/^\/sites$/, method === 'GET' ? '$&' : `$&?host=example.org${method === 'POST' ? '&name=site' : ''}`)
     .replace('/sites/grants', '$&?host=example.org&account=acme')
@@ -297,9 +306,22 @@ export const busyCluster = async (): Promise<BusyCluster> => {
     moves: async () => ({
       copying: { pins: 1, bytes: 2 },
       waiting: { pins: 3, bytes: 4 },
+      surplus: { pins: 6, bytes: 7 },
       ...PROGRESS,
       limit: 5,
     }),
+    replication: async () => REPLICATION,
+    replicationPlan: async (factors: Factors) => ({
+      current: REPLICATION,
+      factors,
+      existing: { from: REPLICATION.factors, pins: 1, others: 2, bytes: 3, plannedBytes: 4 },
+      freeBytes: 5,
+      refusal: 'a <reason>',
+    }),
+    async *replicationSet() {
+      yield [{ cid: CID, name: 'a', change: 'change', what: 'replication', error: '' }]
+    },
+    async replicationUnset() {},
     async movesPause() {},
     async movesResume() {},
     async movesLimit() {},

@@ -35,6 +35,11 @@ const BOOLEANS = WRITES.filter((route) => route !== ROUTES.tar).flatMap((route) 
   route.query.filter(({ type }) => type === 'boolean').map((parameter) => ({ ...route, parameter, ...parameter })),
 )
 
+const REQUIRED = new Map<string, string>([
+  [ROUTES.setSite.path, 'name=a&'],
+  [ROUTES.replicationSet.path, 'factors=2&'],
+])
+
 /** Starts a server whose fake cluster records every call with its boolean options. */
 async function serve({ method, path, body: kind }: Route) {
   let calls: string[] = []
@@ -49,7 +54,7 @@ async function serve({ method, path, body: kind }: Route) {
     })
   const accounts = recording({}, { isEnabled: false, requiresCredentials: false, onChange: () => () => {} })
   const ports = { sites: recording({}, {}), takedowns: recording({}, {}) }
-  const required = method === 'POST' && path === ROUTES.setSite.path ? 'name=a&' : ''
+  const required = (method === 'POST' && REQUIRED.get(path)) || ''
   const api = recording<Partial<ClusterApi>>(fakeApi(), { accounts, ...ports, version: () => '1' })
   const { port } = await startServer(api)
   const target = path

@@ -16,9 +16,10 @@ const POLL_MS = 1_000
 const requireMoves = <T>(call: Promise<T>): Promise<T> => requireRoute('cannot report, pause or limit moves', call)
 
 const VIEW: ProgressView<Status> = {
-  line: (moves) => `copying ${countOf(moves.copying.pins, 'pin')}, ${moves.waiting.pins} waiting${progressText(moves)}`,
+  line: ({ copying, waiting, surplus, ...progress }) =>
+    `copying ${countOf(copying.pins, 'pin')}, ${waiting.pins} waiting${surplus ? `, ${surplus.pins} with a surplus` : ''}${progressText(progress)}`,
   notices: (moves) => [moves.waiting.pins > 0 ? pausedText(moves) : ''],
-  isFinal: ({ copying, waiting }) => copying.pins + waiting.pins === 0,
+  isFinal: ({ copying, waiting, surplus }) => copying.pins + waiting.pins === 0 && surplus === undefined,
 }
 
 async function* untilDone(status: () => Promise<Status>): AsyncIterable<Status> {
@@ -36,11 +37,12 @@ export class Moves extends BaseCommand {
   static override summary = 'show, pause or limit the copying of pins between peers'
   static override description = `
 This command prints what the cluster is copying in the background for repairs, drains,
-removals and rebalancing, what waits, and how long that will take.
+removals and rebalancing, what waits, and how long that will take. It also counts the
+surplus replicas that are dropped once the remaining ones were read.
 
 With --watch, the exit code is 4 if the copying has ended, but pins still need a copy.`
   static override flags = {
-    watch: Flags.boolean({ description: 'show the progress until nothing is being copied or waits' }),
+    watch: Flags.boolean({ description: 'show the progress until nothing is left to copy or to drop' }),
   }
   static override strict = true
 

@@ -1,4 +1,5 @@
 import {
+  FEWER_COPIES,
   formatGoDuration,
   type MoveCount,
   type MoveProgress,
@@ -53,6 +54,7 @@ export const movesText = (moves: Moves): string =>
   [
     `Copying: ${countText(moves.copying)}`,
     `Waiting: ${countText(moves.waiting)}`,
+    moves.surplus === undefined ? '' : `Surplus to drop: ${countText(moves.surplus)}`,
     moves.bytesPerSecond === undefined ? '' : `Rate: ${bytesText(moves.bytesPerSecond)}/s`,
     moves.secondsLeft === undefined ? '' : `Time left: ${formatGoDuration(moves.secondsLeft * 1_000)}`,
     `Limit: ${moves.limit === undefined ? 'off' : `${bytesText(moves.limit)}/s`}`,
@@ -61,11 +63,14 @@ export const movesText = (moves: Moves): string =>
     .filter((line) => line !== '')
     .join('\n')
 
-export function rebalanceText({ moved, reverted, left, peers, progress }: Rebalance): string {
+export function rebalanceText({ moved, reverted, left, peers, progress, isEverywhere }: Rebalance): string {
   const shares = peers.map(({ peer, pins, planned, bytes, plannedBytes }) => {
     const counts = `${peer} | ${countOf(pins, 'pin')}${pins === planned ? '' : ` -> ${planned}`}`
     return `${counts} | ${bytesText(bytes)}${bytes === plannedBytes ? '' : ` -> ${bytesText(plannedBytes)}`}`
   })
-  const done = moved > 0 || reverted ? `${countOf(moved, 'pin')} moved` : 'Nothing to move'
+  const done =
+    moved > 0 || reverted
+      ? `${countOf(moved, 'pin')} moved`
+      : `Nothing to move${isEverywhere ? `: ${FEWER_COPIES}` : ''}`
   return [...shares, left > 0 ? `${countOf(left, 'pin')} to move${progressText(progress)}` : done].join('\n')
 }

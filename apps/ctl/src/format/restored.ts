@@ -104,7 +104,7 @@ export const adviceLines = ({ expired, under_replicated: underReplicated }: Step
 export const linkLines = (count: number): readonly string[] =>
   ifAny(
     count,
-    `Shares, sites and takedowns stay as they are, although ${count} differed. To change them, use "publish", "sites" or "denylist".`,
+    `Shares, sites and takedowns stay as they are, like the default replication, although ${count} differed. To change them, use "publish", "sites", "denylist" or "replication set".`,
   )
 
 export const NOT_RECORDED =

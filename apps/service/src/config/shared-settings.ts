@@ -1,12 +1,12 @@
 import { createHmac } from 'node:crypto'
-import { isObject } from '@cluster/interface'
+import { type Factors, isObject } from '@cluster/interface'
 import { hashPassword } from '@cluster/rest-api/config'
 import { requiresCredentials } from '../upgrade/accounts-marker.ts'
 import type { ServiceConfig } from './schema.ts'
 
 interface SharedSetting {
   /** Returns what peers compare, if that is not the parsed value. Undefined is not compared. */
-  readonly meaning?: (config: ServiceConfig) => unknown
+  readonly meaning?: (config: ServiceConfig, replication: Factors | undefined) => unknown
   /** Whether a join also copies an empty list, and the absence of the key. */
   readonly isExact?: true
 }
@@ -31,8 +31,12 @@ const ofEmbedded = (
  * the cluster distributes it, and would take an outdated value on a new peer for a change.
  */
 export const SHARED_SETTINGS: Readonly<Record<string, SharedSetting>> = {
-  'cluster.replication_factor_min': { meaning: ({ cluster }) => cluster.replication_factor_min || -1 },
-  'cluster.replication_factor_max': { meaning: ({ cluster }) => cluster.replication_factor_max || -1 },
+  'cluster.replication_factor_min': {
+    meaning: ({ cluster }, inForce) => inForce?.min ?? (cluster.replication_factor_min || -1),
+  },
+  'cluster.replication_factor_max': {
+    meaning: ({ cluster }, inForce) => inForce?.max ?? (cluster.replication_factor_max || -1),
+  },
   'cluster.monitor_ping_interval': {},
   'cluster.disable_repinning': {},
   'cluster.repin_grace_period': {},
@@ -113,13 +117,14 @@ export const withHashedPasswords = (config: ServiceConfig): Promise<ServiceConfi
 /**
  * Returns a short digest of each shared setting that applies to this peer. None applies to a follower, which changes
  * nothing. The users are missing until `withHashedPasswords` has resolved, because hashing would block the event loop.
+ * `replication` is the default of a running peer, which the cluster may have overridden.
  */
-export function sharedSettingDigests(config: ServiceConfig): Readonly<Record<string, string>> {
+export function sharedSettingDigests(config: ServiceConfig, replication?: Factors): Readonly<Record<string, string>> {
   const digests: Record<string, string> = {}
   if (config.cluster.follower_mode) return digests
   for (const [key, { meaning }] of Object.entries(SHARED_SETTINGS)) {
     const value = meaning
-      ? meaning(config)
+      ? meaning(config, replication)
       : key.split('.').reduce<unknown>((section, name) => (isObject(section) ? section[name] : undefined), config)
     if (value === undefined) continue
     const hmac = createHmac('sha256', config.cluster.secret ?? '').update(JSON.stringify([key, value]))

@@ -1,5 +1,5 @@
 import { PeerFacts } from '@cluster/core'
-import type { Clock } from '@cluster/interface'
+import type { Clock, Factors } from '@cluster/interface'
 import type { PeerHealthFacts } from '@cluster/interface/health'
 import { within } from '@cluster/runtime'
 import { restoreAdvice } from '../backup/advice.ts'
@@ -56,7 +56,7 @@ export class DaemonFacts extends PeerFacts {
     return within(clock, WAIT_MS, {}, async () => this.#reading).catch(() => hung)
   }
 
-  async health(): Promise<Partial<PeerHealthFacts>> {
+  async health(replication?: Factors): Promise<Partial<PeerHealthFacts>> {
     const { backups, config, configFolder } = this.#deps
     const status = backups.hasTried ? await this.backup() : undefined
     const routing = this.#deps.ipfs.routing?.() ?? []
@@ -65,7 +65,7 @@ export class DaemonFacts extends PeerFacts {
       backup: status && { intervalMs: status.intervalMs, lastSuccessMs: status.lastSuccessMs, error: status.error },
       restoreAdvice: status?.unrestored && restoreAdvice(config(), configFolder, status.unrestored),
       certificates: this.certificates().map(({ api, expiresMs }) => ({ api, expiresMs })),
-      settings: sharedSettingDigests(config()),
+      settings: sharedSettingDigests(config(), replication),
     }
   }
 

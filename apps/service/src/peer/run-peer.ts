@@ -163,7 +163,7 @@ async function startDaemonPeer(
     ipfs: metrics?.count(ipfs.connector) ?? ipfs.connector,
     freeBytes: ipfs.freeBytes,
     freesChunks: true,
-    healthFacts: () => facts.health(),
+    healthFacts: (replication) => facts.health(replication),
     requiresCredentials: early.accounts.requiresCredentials,
     onCredentialsRequired: early.requireCredentials,
     hasNewData: await hasNewData(modeOf(config).folder),

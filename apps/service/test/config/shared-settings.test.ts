@@ -25,7 +25,7 @@ const peer = (keys: Keys = {}) => read(changed(keys))
 
 async function differences(...configs: [ServiceConfig, ServiceConfig]): Promise<string[]> {
   await Promise.all(configs.map(withHashedPasswords))
-  const [one = {}, other = {}] = configs.map(sharedSettingDigests)
+  const [one = {}, other = {}] = configs.map((config) => sharedSettingDigests(config))
   return Object.keys(one).filter((key) => key in other && one[key] !== other[key])
 }
 

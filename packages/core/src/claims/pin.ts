@@ -141,7 +141,7 @@ export async function planAllocation(deps: WriteDeps, pin: Pin, current: readonl
 
 /** Like `planAllocation`, for `stored` with the bounded replication factors of `pin`. */
 export async function planReallocation(deps: WriteDeps, stored: Pin, pin: Pin, options: PlanOptions) {
-  const allocations = deps.placement.holdersToKeep(stored, pin.replicationFactorMin)
+  const allocations = deps.placement.holdersToKeep(stored, pin)
   if (allocations !== undefined) return { allocations, gained: [], size: undefined }
   return planAllocation(deps, pin, stored.allocations, options)
 }

@@ -1,4 +1,4 @@
-/** Keeps ordinary changes away from the pins in which the gateway stores its sites and takedowns. */
+/** Keeps ordinary changes away from the pins in which the cluster stores its sites, takedowns and settings. */
 
 import {
   type AbortOptions,

@@ -84,7 +84,15 @@ export interface DomainsDeps {
   readonly monitor: Pick<Monitor, 'latestOf'> & { absent(): readonly PeerId[] }
 }
 
-export function domainsOf({ settings, peerSet, adminStates, allocator, monitor }: DomainsDeps): FailureDomains {
+/** The members that may hold replicas, including those that are down or full. */
+export function poolOf({ settings, peerSet, adminStates }: DomainsDeps): readonly PeerId[] {
+  const isAllowed = (peer: PeerId) =>
+    !(peerSet.isTrusted(peer) ? settings.pinOnlyOnUntrustedPeers : settings.pinOnlyOnTrustedPeers)
+  return peerSet.storagePeers().filter((peer) => !adminStates.has('drain', peer) && isAllowed(peer))
+}
+
+export function domainsOf(deps: DomainsDeps): FailureDomains {
+  const { peerSet, allocator, monitor } = deps
   const members = peerSet.storagePeers()
   const tagsOf = (peer: PeerId) => {
     const values: string[] = []
@@ -95,10 +103,8 @@ export function domainsOf({ settings, peerSet, adminStates, allocator, monitor }
     }
     return values
   }
-  const isAllowed = (peer: PeerId) =>
-    !(peerSet.isTrusted(peer) ? settings.pinOnlyOnUntrustedPeers : settings.pinOnlyOnTrustedPeers)
   return new FailureDomains(
     new Map([...members, ...monitor.absent()].map((peer) => [peer, tagsOf(peer)])),
-    members.filter((peer) => !adminStates.has('drain', peer) && isAllowed(peer)),
+    poolOf(deps),
   )
 }

@@ -111,7 +111,9 @@ export async function assemblePeer<Session extends ConsensusSession>(
     configure({ cluster: next, tags }) {
       for (const informer of parts.informers) if (informer instanceof TagsInformer && tags) informer.configure(tags)
       ownTags = tags?.tags ?? ownTags
-      parts.tasks.configure(next)
+      parts.replicationSetting.configure(next)
+      const { min, max } = parts.replicationSetting.own.factors
+      parts.tasks.configure({ ...next, replicationFactorMin: min, replicationFactorMax: max })
     },
     async start() {
       // A ping announces a new member, and this peer's own is the regular occasion to repeat failed queries.

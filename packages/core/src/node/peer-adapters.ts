@@ -1,5 +1,5 @@
 import type { ConsensusSettings, RaftSessionDeps } from '@cluster/consensus-raft'
-import type { Clock, IpfsConnector, Logger, PeerAddresses, PeerId, Random, Tracing } from '@cluster/interface'
+import type { Clock, Factors, IpfsConnector, Logger, PeerAddresses, PeerId, Random, Tracing } from '@cluster/interface'
 import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { ClusterSettings, ConsensusPolicy } from '@cluster/peer-kit'
 import type { IpfsPort, IpfsRemoval } from '@cluster/peer-kit/ipfs'
@@ -73,8 +73,11 @@ export interface PeerAdapters extends ReplicaStores, RaftAdapters {
   freeBytes?: DiskInformerDeps['freeBytes']
   /** `createPeer` watches the disk of the data directory by default. */
   stateDisk?: StateDisk | undefined
-  /** Adds what only the program knows, such as its backups and certificates, to the facts that health conditions test. */
-  healthFacts?: () => Promise<Partial<PeerHealthFacts>>
+  /**
+   * Adds what only the program knows, such as its backups and certificates, to the facts that health conditions test.
+   * `replication` is the default in force, which the cluster may have set.
+   */
+  healthFacts?: (replication: Factors) => Promise<Partial<PeerHealthFacts>>
 }
 
 export interface PeerSettings extends ConsensusSettings {

@@ -48,7 +48,7 @@ export const clusterKeys = z.object({
   replication_factor_min: about(
     factor.prefault(defaults.replicationFactorMin),
     'Default minimum number of replicas. A pin is rejected if fewer peers are available.',
-    'With -1 or 0, content is pinned on all peers.',
+    'With -1 or 0, content is pinned on all peers. `ipfs-cluster-ctl replication set` overrides both factors.',
   ),
   replication_factor_max: about(
     factor.prefault(defaults.replicationFactorMax),

@@ -6,6 +6,7 @@ import {
   type ConsensusSession,
   type DataFolder,
   errorText,
+  type Factors,
   type Logger,
   type PeerId,
   type Startable,
@@ -231,7 +232,7 @@ async function open<Session extends ConsensusSession>(
     ...context,
     ipfs,
     stateDisk,
-    healthFacts: () => healthFactsOf(context, stateDisk, options, webhooks),
+    healthFacts: (replication: Factors) => healthFactsOf(context, stateDisk, options, webhooks, replication),
     // IPFS often shares the state disk, where it would use up the space of the released ballast.
     freeBytes: async (call: AbortOptions) => (stateDisk?.shortage === undefined ? freeBytes(call) : 0n),
   }
@@ -289,10 +290,11 @@ const healthFactsOf = async (
   disk: StateDisk | undefined,
   options: PeerOptions,
   webhooks: WebhooksSlot,
+  replication: Factors,
 ) => ({
   stateShortage: disk?.shortage,
   failingWorkers: failingWorkers(workers, clock),
-  ...(await options.healthFacts?.()),
+  ...(await options.healthFacts?.(replication)),
   ...(await webhooks.healthFacts()),
 })
 

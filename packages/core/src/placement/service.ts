@@ -9,8 +9,8 @@ import type {
   Pin,
   Rebalance,
 } from '@cluster/interface'
-import { isEverywhere } from '@cluster/interface'
 import { assertWritable, logPeerRequest } from '@cluster/peer-kit'
+import { poolOf } from '../holdings/domains.ts'
 import { isUp } from '../holdings/up.ts'
 import { WHOLE_CLUSTER } from '../membership/peers/index.ts'
 import {
@@ -33,11 +33,14 @@ import { type RebalanceOptions, rebalance } from './moves/rebalance.ts'
 import { leaveOrStay, removePeer } from './moves/removal.ts'
 import { checkPeer } from './peer-check.ts'
 import { Reconciler } from './reconciler/reconciler.ts'
+import { Sizer } from './reconciler/sizer.ts'
 import { evictLostPeers } from './recover.ts'
+import { holdersToKeep, type Named, spreadSurplus } from './surplus.ts'
 import { Versions } from './versions.ts'
 
 /** A drain or removal only warns about orphans, which must not hold it up. `peers check --wipe` waits longer. */
 const WARNING_TIMEOUT_MS = 2_000
+const SIZE_QUERIES_MAX = 1_000
 
 /** Decides which peers store which pin: allocates new pins, and moves pins when peers fail, fill up or leave. */
 export class Placement {
@@ -74,16 +77,24 @@ export class Placement {
     return isUp(this.#deps, peer)
   }
 
-  /**
-   * The holders of a pin, best first, if there are at least `min` and one is down or full. `allocate` could then
-   * keep only the one that is down, or refuse the full ones. The reconciler drops the surplus once the others confirm.
-   */
-  holdersToKeep(pin: Pin, min: number): readonly PeerId[] | undefined {
-    const { peerSet, capacity } = this.#deps
-    const holders = peerSet.storagePeers().filter((peer) => isEverywhere(pin) || pin.allocations.includes(peer))
-    const rank = (peer: PeerId) => (this.isUp(peer) ? Number(capacity.isFull(peer)) : 2)
-    if (holders.length < min || holders.every((peer) => rank(peer) === 0)) return undefined
-    return holders.sort((a, b) => rank(a) - rank(b))
+  /** The members that are up, and may be given pins once they have the room. */
+  availablePeers(): readonly PeerId[] {
+    return poolOf(this.#deps).filter((peer) => this.isUp(peer))
+  }
+
+  /** The allocations of a pin with the factors of `edited`, if the reconciler is to drop its surplus. */
+  holdersToKeep(pin: Pin, edited: Pin): readonly PeerId[] | undefined {
+    return holdersToKeep(this.#deps, pin, edited)
+  }
+
+  /** Makes different peers give up the surplus replicas of these pins. */
+  spreadSurplus(pins: readonly Named[], options: AbortOptions): Promise<void> {
+    return spreadSurplus(this.#deps, pins, options)
+  }
+
+  /** For one pass over many pins. */
+  sizer(): Sizer {
+    return new Sizer(this.#deps, SIZE_QUERIES_MAX)
   }
 
   /** Chooses the peers for a new pin from the metrics that are already known. Throws NOT_ENOUGH_PEERS. */

@@ -86,8 +86,17 @@ export class Overview {
       ...(replicas && { replicas }),
       ...(usableBytes !== undefined && { usableBytes }),
       peers: peers.map(({ settings: _, following: __, ...overview }) => overview),
-      conditions: evaluate({ peers: facts, replicas, allocationError, refusesSaves, stoppedBackups }, clock.now())
-        .present,
+      conditions: evaluate(
+        {
+          isEverywhere: settings.replicationFactorMin < 0,
+          peers: facts,
+          replicas,
+          allocationError,
+          refusesSaves,
+          stoppedBackups,
+        },
+        clock.now(),
+      ).present,
     }
   }
 
@@ -110,7 +119,8 @@ export class Overview {
         : { ...this.#unknown(peer, down.has(peer) ? NO_RESPONSE : ''), settings: neighbours?.get(peer)?.settings },
     )
     const refusesSaves = await this.#refusesSaves(peers)
-    const facts = { peers, replicas: status.replicas, allocationError, refusesSaves, stoppedBackups }
+    const isEverywhere = this.#deps.settings.replicationFactorMin < 0
+    const facts = { isEverywhere, peers, replicas: status.replicas, allocationError, refusesSaves, stoppedBackups }
     const { present, unknown } = evaluate(facts, clock.now())
     return {
       present: present.filter(({ name, peer }) => peer === self || CONDITIONS[name].scope === 'cluster'),

@@ -3,13 +3,14 @@ import {
   type Alert,
   type Clock,
   errorText,
+  type Factors,
   type PeerId,
   type PeerStatus,
   type PeerWork,
   type ScrubStatus,
 } from '@cluster/interface'
 import type { PeerHealthFacts } from '@cluster/interface/health'
-import type { ConsensusPolicy } from '@cluster/peer-kit'
+import type { ClusterSettings, ConsensusPolicy } from '@cluster/peer-kit'
 import { Cached } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { Capacity, ControlledTracker } from '@cluster/replica'
@@ -29,7 +30,8 @@ export interface OwnOverviewDeps {
   readonly ipfs: Pick<IpfsPort, 'repoStat' | 'workingSpace' | 'refusesStrangers'>
   readonly capacity: Pick<Capacity, 'own'>
   readonly host: Pick<HostInfo, 'dashboards'>
-  readonly healthFacts?: (() => Promise<Partial<PeerHealthFacts>>) | undefined
+  readonly settings: Pick<ClusterSettings, 'replicationFactorMin' | 'replicationFactorMax'>
+  readonly healthFacts?: ((replication: Factors) => Promise<Partial<PeerHealthFacts>>) | undefined
   readonly following?: PeerHealthFacts['following']
   readonly checker: { readonly scrubStatus: ScrubStatus | undefined; readonly alerts: readonly Alert[] }
   readonly clock: Clock
@@ -52,13 +54,13 @@ export class OwnOverview {
   #facts: Partial<PeerHealthFacts> | undefined
 
   constructor(deps: OwnOverviewDeps, alerts: () => readonly Alert[]) {
-    const { tracker, ipfs, healthFacts, clock } = deps
+    const { tracker, ipfs, healthFacts, settings, clock } = deps
     this.#deps = deps
     this.#alerts = alerts
     this.#work = new Cached(clock, WORK_TTL_MS, () => tracker.work())
     this.#space = new Cached(clock, SPACE_TTL_MS, () => spaceOf({ ipfs }, undefined, {}))
     this.#refreshFacts = new Cached(clock, 0, async () => {
-      this.#facts = await healthFacts?.()
+      this.#facts = await healthFacts?.({ min: settings.replicationFactorMin, max: settings.replicationFactorMax })
     })
   }
 

@@ -37,6 +37,7 @@ describe('an upload', () => {
     await disks(20_000, 20_000, 20_000)
     const error = await world.run(add(19_500)).catch((err: unknown) => err)
     expect(error).toMatchObject({ ...FULL, message: expect.stringContaining('reserve of 1 kB') })
+    expect(String(error)).toContain('every peer stores everything')
     for (const [id, peer] of world.peers) {
       expect(String(error)).toContain(`peer ${id} has no space`)
       expect(storedOn(peer)).toBe(0)

@@ -109,6 +109,8 @@ const EXPLANATION: LocalExplanation = {
   fix: 'f',
 }
 
+const REPLICATION = { factors: { min: 2, max: 3 }, configured: { min: -1, max: -1 }, isSet: true }
+
 const OVERVIEW: PeerOverview = {
   peer: 'id',
   error: '',
@@ -195,6 +197,10 @@ class RecordingPeer implements Omit<LocalPeer, keyof PeerAnswers> {
   async overview() {
     this.#take('overview')
     return OVERVIEW
+  }
+
+  async replication() {
+    return REPLICATION
   }
 
   async peerLog() {
@@ -531,6 +537,7 @@ describe('peer RPC', () => {
     expect(await remote.features(to)).toContain('site-takedowns')
     expect(await remote.webhooks(to, 'events')).toBe('about events')
     expect(await remote.overview(to)).toEqual(OVERVIEW)
+    expect(await remote.replication(to)).toEqual(REPLICATION)
     expect(local.calls).toEqual([['explain', cidOf(1)], ['overview']])
   })
 

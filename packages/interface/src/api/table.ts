@@ -9,6 +9,7 @@ import { HISTORY_OPERATIONS } from './operations/history.ts'
 import { MONITORING_OPERATIONS } from './operations/monitoring.ts'
 import { PEER_OPERATIONS } from './operations/peers.ts'
 import { PIN_OPERATIONS } from './operations/pins.ts'
+import { REPLICATION_OPERATIONS } from './operations/replication.ts'
 
 /** Everything that can be asked of a cluster, and how. */
 const TABLE = {
@@ -21,6 +22,7 @@ const TABLE = {
   ...ACCOUNT_OPERATIONS,
   ...GATEWAY_OPERATIONS,
   ...BUCKET_OPERATIONS,
+  ...REPLICATION_OPERATIONS,
 }
 
 export type Table = typeof TABLE

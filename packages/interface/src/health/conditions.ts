@@ -1,5 +1,6 @@
 import { divergedError } from '../divergence.ts'
 import { ClusterError } from '../errors.ts'
+import { FEWER_COPIES } from '../factors.ts'
 import { millisOf } from '../time.ts'
 import { differingSettings, noFailureTolerated, noLeader, peersDown } from './cluster-tests.ts'
 import { count, isNearlyFull, listOf } from './facts.ts'
@@ -9,6 +10,12 @@ const HOUR_MS = 3_600_000
 
 const lostPins = (name: string): string => `Most pins of ${name} are not in the pinset`
 const orphaned = onAlert('pinset_lost', lostPins)
+
+const lowOnSpace = onEachPeer(({ name, state, usedBytes: used, freeBytes: free }) => {
+  if (state === 'full') return `${name} is full`
+  if (used === undefined || free === undefined) return undefined
+  return isNearlyFull(used, free) && `${name} has only ${(100n * free) / (used + free)}% of its space left`
+})
 
 const TABLE = {
   ClusterWithoutLeader: {
@@ -44,7 +51,7 @@ const TABLE = {
     severity: 'warning',
     scope: 'cluster',
     meaning: 'Peers disagree on a shared setting, such as the API users or the default replication factors.',
-    fix: 'Give each setting the same value in the service.json or `CLUSTER_*` variables of every peer. A password and its hash count as the same value. Then run `ipfs-cluster-ctl config reload` on each changed peer, and restart it if that says so.',
+    fix: 'Give each setting the same value in the service.json or `CLUSTER_*` variables of every peer. A password and its hash count as the same value. Then run `ipfs-cluster-ctl config reload` on each changed peer, and restart it if that says so. `ipfs-cluster-ctl replication set` overrides the replication factors on all peers but older releases, which need its value in their service.json.',
     test: differingSettings,
   },
   ClusterPeerNotReady: {
@@ -147,7 +154,7 @@ const TABLE = {
     scope: 'cluster',
     meaning:
       'Too few peers are eligible for the default replication factor. If that is -1, no peer can take a pin with a factor of its own.',
-    fix: 'Fix the peers that are refused, add peers, or lower `replication_factor_min`. A peer needs free space, and each tag that `allocate_by` lists.',
+    fix: 'Fix the peers that are refused, add peers, or lower the default with `ipfs-cluster-ctl replication set`. A peer needs free space, and each tag that `allocate_by` lists.',
     test: ({ allocationError: summary }) => (summary === undefined ? [] : [{ summary }]),
   },
   ClusterPinsUnavailable: {
@@ -229,11 +236,13 @@ const TABLE = {
     severity: 'warning',
     meaning: 'An IPFS node is full, or has less than 10% of its space left. A full peer gets no new pins.',
     fix: 'If `df` shows free space, raise the storage limit of IPFS. Otherwise add disk space or a peer, or unpin content and run `ipfs-cluster-ctl ipfs gc`.',
-    ...onEachPeer(({ name, state, usedBytes: used, freeBytes: free }) => {
-      if (state === 'full') return `${name} is full`
-      if (used === undefined || free === undefined) return undefined
-      return isNearlyFull(used, free) && `${name} has only ${(100n * free) / (used + free)}% of its space left`
-    }),
+    scope: 'peer',
+    test(facts, now) {
+      const found = lowOnSpace.test(facts, now)
+      if (!facts.isEverywhere || facts.peers.length < 2) return found
+      const fix = `Raise the storage limit of IPFS, add disk space, or unpin content and run \`ipfs-cluster-ctl ipfs gc\`. By default ${FEWER_COPIES}.`
+      return found?.map((each) => ({ ...each, fix }))
+    },
   },
   ClusterStateDiskFull: {
     severity: 'critical',

@@ -43,6 +43,8 @@ export interface HealthFacts {
   readonly peers: readonly PeerHealthFacts[]
   /** Says which new pins would get no allocation, and why. */
   readonly allocationError?: string | undefined
+  /** Whether the default replication factor is -1. */
+  readonly isEverywhere?: boolean
   /** Whether the cluster has backups, and a member's node keeps it from taking more. */
   readonly refusesSaves?: boolean
   /** Undefined if the peer may have missed runs of `save`. */

@@ -5,6 +5,7 @@ import type {
   AbortOptions,
   BatchedWrite,
   ChangeOptions,
+  Factors,
   Operations,
   PinSelection,
   RestoredPin,
@@ -90,11 +91,20 @@ export interface AccountRestore extends AsyncDisposable {
   others(rows: Rows): AsyncIterable<readonly Claim[]>
 }
 
+/** Some claims of one owner. */
+export interface OwnedClaims {
+  readonly claims: readonly Claim[]
+  /** What the owner's quota makes of a default of the cluster. */
+  defaultOf(factors: Factors): Factors
+}
+
 /** Also owns the plain pins. */
 export interface Administrator {
   readonly account?: undefined
   readonly requests: RequestStore
   readonly records: AccountRecords
+  /** Yields the requests and objects of all accounts. `requests` can edit them, but lists only the administrators' own. */
+  allRequests(options: AbortOptions): AsyncIterable<OwnedClaims>
 }
 
 /** On whose behalf a use case runs. An account's scopes and quotas are part of its store. */

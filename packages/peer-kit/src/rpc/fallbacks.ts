@@ -3,7 +3,15 @@
  * refuses a call, as in crdt mode, or has not been asked for its release yet.
  */
 
-import { type AbortOptions, type CidText, type Clock, ClusterError, type PeerId, type RepoGc } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type CidText,
+  type Clock,
+  ClusterError,
+  type OwnReplication,
+  type PeerId,
+  type RepoGc,
+} from '@cluster/interface'
 import { emptyOverview, type PeerHealthFacts } from '@cluster/interface/health'
 import { ifSupported, lacksMethod, NOT_FOUND } from '@cluster/rpc'
 import { callAll, PEER_TIMEOUT_MS, within, withMethods } from '@cluster/runtime'
@@ -128,6 +136,17 @@ export async function overviewOf(
   if (overview !== undefined) return { ...overview, peer, error: '' }
   const { peername, version, error, ipfs } = await remote.id(peer, options)
   return { ...emptyOverview(peer, peername), version, error, ipfsError: ipfs.error }
+}
+
+/** Go peers and release 1.3.0 have only their configured default. Their records tell that even while they are down. */
+export async function replicationOn(
+  remote: Remote<'releaseOf' | 'replication'>,
+  peer: PeerId,
+  options: AbortOptions,
+): Promise<OwnReplication | 'unsupported' | 'unknown'> {
+  const release = await remote.releaseOf(peer, options)
+  if (release === 'go' || release === 'old' || release === '1.3.0') return 'unsupported'
+  return (await ifSupported(remote.replication(peer, options))) ?? 'unknown'
 }
 
 /** A Go peer lists the members instead, for which it calls each of them. Then `isChecked` is true. */

@@ -8,6 +8,7 @@ export {
   isPreparedBy,
   linksOf,
   overviewOf,
+  replicationOn,
   reportIfSupported,
   withReleases,
 } from './fallbacks.ts'

@@ -20,6 +20,8 @@ export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers
   metrics: Monitor['latest']
   /** Whether a peer is a member with a valid ping. This is called for every ping. */
   isLive: (peer: PeerId) => boolean
+  /** Whether there are several peers, and each stores everything by default. */
+  isEverywhere?: () => boolean
   random: Random
   autoGc?: OwnSpaceDeps['autoGc']
   stateDisk?: StateDisk | undefined
@@ -69,7 +71,15 @@ export class Capacity {
     const writeWatchedIpfs = this.#writes.ipfs()
     const gauge = this.#gauge
     const { garbage } = this
-    this.uploads = new UploadRoom({ self, ipfs: writeWatchedIpfs, gauge, garbage, note, clock })
+    this.uploads = new UploadRoom({
+      self,
+      ipfs: writeWatchedIpfs,
+      gauge,
+      garbage,
+      note,
+      isEverywhere: deps.isEverywhere,
+      clock,
+    })
     this.#guard = new SpaceGuard({
       self,
       ipfs: writeWatchedIpfs,

@@ -4,6 +4,7 @@ import {
   type Clock,
   ClusterError,
   errorText,
+  FEWER_COPIES,
   formatBytes,
   isClusterError,
   type PeerId,
@@ -27,6 +28,8 @@ export interface UploadRoomDeps {
   readonly garbage: Garbage
   /** Returns a suffix for out-of-space messages, with what else the operator should know to make room. */
   readonly note: () => string
+  /** Whether there are several peers, and each stores everything by default. */
+  readonly isEverywhere?: (() => boolean) | undefined
   readonly clock: Clock
 }
 
@@ -157,13 +160,16 @@ export class UploadRoom {
   }
 
   #refuse({ bytes }: Usage, what: string, reason: string, cause?: unknown): ClusterError {
-    const { self, garbage, note, clock } = this.#deps
+    const { self, garbage, note, isEverywhere, clock } = this.#deps
     const retry = garbage.isBeingFreed ? 'retry after the pending garbage collection, ' : ''
     if (bytes > 0) {
       this.#overflowedAt = clock.monotonic()
       garbage.overflowed()
     }
-    const why = `peer ${self} has no space for ${what}: ${reason}${note()}. Fix: ${retry}free space, raise the storage limit, or add a peer`
+    const fix = isEverywhere?.()
+      ? `free space, or raise the storage limit. By default ${FEWER_COPIES}`
+      : 'free space, raise the storage limit, or add a peer'
+    const why = `peer ${self} has no space for ${what}: ${reason}${note()}. Fix: ${retry}${fix}`
     return new ClusterError('PEER_FULL', { why }, { cause })
   }
 }

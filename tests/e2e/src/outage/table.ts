@@ -324,6 +324,21 @@ export const TABLE: Readonly<Record<string, readonly Row[]>> = {
   'moves:limit': [
     { line: 'moves limit 7MB', effect: { line: 'moves', prints: 'Limit: 7*MB' }, after: ['moves limit off'] },
   ],
+  replication: [{ line: 'replication', prints: 'from its service.json' }],
+  'replication:set': [
+    {
+      line: 'replication set 2',
+      effect: { line: 'replication', prints: 'Default replication: 2' },
+      after: ['replication unset'],
+    },
+  ],
+  'replication:unset': [
+    {
+      given: ['replication set 2'],
+      line: 'replication unset',
+      effect: { line: 'replication', lacks: 'from the cluster' },
+    },
+  ],
   rebalance: [{ line: 'rebalance', prints: ['$HERE_ID | * pins', '$OTHER_ID | * pins'] }],
   recover: [
     { line: 'recover $TWICE', effect: { line: 'pin ls $TWICE', lacks: '$ABSENT_ID' }, during: PEER_IS_DOWN },

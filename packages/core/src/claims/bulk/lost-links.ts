@@ -39,9 +39,9 @@ export interface LinkSource {
   readonly merges: boolean
 }
 
-/** A new cluster may have pinned its own scheduled backup, and may need `public-backups allow` before a restore. */
+/** A new cluster may have pinned its own scheduled backup, and may need settings before a restore. */
 export const showsUse = (pin: Pin): boolean =>
-  pin.cid !== PUBLIC_BACKUPS.cid && pinMarks(pin).savedFrom !== PINSET_BACKUP
+  pin.cid !== PUBLIC_BACKUPS.cid && kindOf(pin) !== 'setting' && pinMarks(pin).savedFrom !== PINSET_BACKUP
 
 const started = (step: Step): Step => ({
   ...step,

@@ -19,7 +19,7 @@ export interface CapacityParts extends ReplicaCapacity {
 export async function wireCapacity(inputs: CapacityInputs): Promise<CapacityParts> {
   const { ports, config } = inputs
   const { self, clock, random, remote, history, metricStore } = inputs.common
-  const { traced, members, pinset, policy, needs, workers } = inputs.common
+  const { traced, members, pinset, policy, needs, workers, settings } = inputs.common
   const autoGc = await openAutoGc(inputs)
   const parts = createCapacity({
     self,
@@ -38,6 +38,7 @@ export async function wireCapacity(inputs: CapacityInputs): Promise<CapacityPart
     remote,
     metrics: (name) => metricStore.latest(name, members()),
     isLive: (peer) => metricStore.isValid('ping', peer) && members().includes(peer),
+    isEverywhere: () => settings.replicationFactorMin < 0 && members().length > 1,
     workers,
     random,
     clock,

@@ -9,6 +9,7 @@ import { ChangeFeed } from '@cluster/pinset'
 import type { History, PinNeeds, TracedPins } from '@cluster/replica'
 import type { Workers } from '@cluster/runtime'
 import { SteadyClock } from '../../claims/expiry/steady-clock.ts'
+import { ReplicationSetting } from '../../claims/index.ts'
 import type { MetricStore } from '../../membership/monitor/metric-store.ts'
 import type { AdminRecords } from '../../membership/peers/index.ts'
 import { GatedState } from '../gated-state.ts'
@@ -40,8 +41,9 @@ export interface CommonInputs {
 type Shared = Pick<PeerPorts, 'self' | 'version' | 'clock' | 'random' | 'remote' | 'addresses' | 'host' | 'isConnected'>
 
 export interface CommonParts extends Opened, Shared {
-  /** Changes when the peer is configured. */
+  /** Changes when the peer is configured, or the cluster sets its default replication. */
   readonly settings: PartSettings
+  readonly replicationSetting: ReplicationSetting
   /** Logs as `cluster`. */
   readonly logger: Logger
   /** The workers that run once this peer has caught up. Those that must run earlier are added to `ports.workers`. */
@@ -98,6 +100,7 @@ export function wireCommon({ ports, config, opened }: CommonInputs): CommonParts
     isConnected,
     isDisconnected: (peer) => peer !== self && !isConnected(peer) && (ports.connections?.isKept?.(peer) ?? true),
     settings,
+    replicationSetting: new ReplicationSetting({ settings, state: pinset, logger }),
     logger,
     workers,
     peerSet,

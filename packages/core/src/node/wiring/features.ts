@@ -15,6 +15,7 @@ export function featuresOf(parts: ServiceParts & Pick<MembershipParts, 'invitati
     parts.monitoring,
     parts.status,
     parts.pins,
+    parts.defaults,
     placement,
     placement.moveControl,
     accounts,

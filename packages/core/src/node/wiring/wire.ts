@@ -52,6 +52,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     membership.peerNames,
     membership.backupGuard,
     common.steadyClock,
+    common.replicationSetting,
     storage.verified,
     storage.checker,
     replication.holdings.lastConfirmed,
@@ -86,6 +87,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
 function followPinset(parts: Omit<Parts, 'tasks'>): () => void {
   const { traced, pinset, capacity, blockStore, ungatedTracker, publishing } = parts
   return pinset.onChange((applied) => {
+    parts.replicationSetting.apply(applied)
     traced?.forgetFormer(applied)
     capacity.apply(applied)
     publishing.apply(applied)

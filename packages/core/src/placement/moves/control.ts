@@ -54,7 +54,7 @@ export class MoveControl {
     const planner = new Planner(deps, survey)
     const backlog = new PendingCopies(deps)
     for await (const chunk of survey.exceptions()) await backlog.addPlanned(chunk, planner, options)
-    const { copying, waiting } = backlog
+    const { copying, waiting, surplus } = backlog
     if (deps.adminStates.has('rebalance', WHOLE_CLUSTER)) {
       const { count, bytes } = await planRebalance(deps, survey, options)
       waiting.pins += count
@@ -62,6 +62,12 @@ export class MoveControl {
     }
     const { sample } = backlog
     const { limit } = sample
-    return { copying, waiting, ...this.#estimator.of(sample), ...(limit !== undefined && { limit }) }
+    return {
+      copying,
+      waiting,
+      ...(surplus.pins > 0 && { surplus }),
+      ...this.#estimator.of(sample),
+      ...(limit !== undefined && { limit }),
+    }
   }
 }

@@ -39,7 +39,10 @@ export async function* rebalance(
   const { count, bytes, peers } = planned
   const sample = { ...new PendingCopies(deps).sample, bytes }
   const stall = sample.isPaused && !isDryRun && { stall: PAUSED }
-  if (isDryRun || count > 0) yield [{ moved: 0, left: count, peers, ...new Estimator().fieldOf(sample), ...stall }]
+  const isEverywhere =
+    deps.settings.replicationFactorMin < 0 && peers.length > 1 && peers.every(({ pins }) => pins === 0)
+  const shares = { peers, ...(isEverywhere && { isEverywhere }) }
+  if (isDryRun || count > 0) yield [{ moved: 0, left: count, ...shares, ...new Estimator().fieldOf(sample), ...stall }]
   if (isDryRun) return
   using moves = new StartedMoves(deps)
   await moves.start(options)
@@ -62,7 +65,7 @@ export async function* rebalance(
     // The coordinator has a plan of its own, which may be longer than the one made here.
     const left = Math.max(counted.left, isRunning && (count > 0 || wasRunning) ? 1 : 0)
     const { reverted } = moves
-    yield [{ moved: counted.completed, left, peers, ...(reverted > 0 && { reverted }), ...progressOf(counted) }]
+    yield [{ moved: counted.completed, left, ...shares, ...(reverted > 0 && { reverted }), ...progressOf(counted) }]
     if (left === 0) return
   }
 }

@@ -25,6 +25,19 @@ export const targetsOf = ({ observed, added }: Move): readonly PeerId[] =>
 /** Whether a pin has more allocations than its maximum, as it does during a move. */
 export const hasSurplus = (pin: Pin): boolean => pin.allocations.length > factorsOf(pin).max
 
+/**
+ * The number of replicas that go once the remaining ones were read. It is 0 while one of those is lost or unreachable,
+ * since nothing is dropped then.
+ */
+function surplusOf({ pin, replicas }: ObservedPin): number {
+  if (isEverywhere(pin)) return 0
+  const { min, max } = factorsOf(pin)
+  const isThere = (peer: PeerId) => replicas.get(peer) === 'pinned' || replicas.get(peer) === 'unchecked'
+  const kept = pin.allocations.slice(0, max).filter(isThere).length
+  const retained = kept < min ? 0 : [...replicas.values()].filter((state) => state === 'retained').length
+  return retained + (kept < max ? 0 : pin.allocations.slice(max).filter(isThere).length)
+}
+
 /** What an operator has set with the `moves` commands. */
 export interface Throttle {
   readonly isPaused: boolean
@@ -48,11 +61,13 @@ export interface Sample extends Throttle {
 export class PendingCopies {
   readonly copying: MoveCount = { pins: 0, bytes: 0 }
   readonly waiting: MoveCount = { pins: 0, bytes: 0 }
+  /** Of the pins that need no copy. */
+  readonly surplus: MoveCount = { pins: 0, bytes: 0 }
   /** Whether any copy may be receiving blocks. */
   isRunning = false
   readonly #deps: MoveDeps
   readonly #sizer: Sizer
-  readonly #unsized: { pin: Pin; running: number; planned: number }[] = []
+  readonly #unsized: { pin: Pin; running: number; planned: number; surplus: number }[] = []
   #examined = 0
 
   constructor(deps: MoveDeps) {
@@ -71,7 +86,8 @@ export class PendingCopies {
     this.isRunning ||= fetchers.some((peer) => observed.replicas.get(peer) !== 'stalled')
     const running = fetchers.length
     const planned = move === undefined ? 0 : targetsOf(move).length
-    if (running + planned > 0) this.#unsized.push({ pin: observed.pin, running, planned })
+    const surplus = running + planned > 0 ? 0 : surplusOf(observed)
+    if (running + planned + surplus > 0) this.#unsized.push({ pin: observed.pin, running, planned, surplus })
   }
 
   /** Adds pins with the moves that `planner` would make. Only the first ones are checked against the free space. */
@@ -89,9 +105,11 @@ export class PendingCopies {
     const entries = this.#unsized.splice(0)
     const pins = entries.map(({ pin }) => pin)
     const sizes = await this.#sizer.sizesOf(pins, options)
-    for (const [i, { running, planned }] of entries.entries()) {
+    for (const [i, { running, planned, surplus }] of entries.entries()) {
       const size = sizes[i] ?? this.#sizer.mean
-      this[planned > 0 ? 'waiting' : 'copying'].pins++
+      if (surplus > 0) this.surplus.pins++
+      else this[planned > 0 ? 'waiting' : 'copying'].pins++
+      this.surplus.bytes += surplus * size
       this.copying.bytes += running * size
       this.waiting.bytes += planned * size
     }

@@ -127,6 +127,7 @@ const rebalanceProgress = s.named('Rebalance', () =>
     left: s.doc(s.count, 'pins still to be moved'),
     peers: s.list(peerShare),
     reverted: s.optional(s.count, 'pins that stay where they were, because the new peer could not store them'),
+    isEverywhere: s.optional(s.onlyTrue, 'every peer stores everything, so no pin can move'),
     ...jobFields,
   }),
 )
@@ -139,6 +140,10 @@ const moves = s.named('Moves', () =>
   s.struct({
     copying: s.doc(moveCount, 'pins that one peer has and another is fetching, including new pins'),
     waiting: s.doc(moveCount, 'pins that are to get another peer, but are not reallocated yet'),
+    surplus: s.optional(
+      moveCount,
+      'other pins with replicas that go once the remaining ones were read; absent if none',
+    ),
     ...progressFields,
     limit: s.optional(s.count, 'in bytes per second; absent if there is no limit'),
   }),

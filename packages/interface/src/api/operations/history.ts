@@ -34,7 +34,7 @@ const change = s.convert(
   },
 )
 
-const restoredPin = s.named('RestoredPin', () =>
+export const restoredPin = s.named('RestoredPin', () =>
   s.struct({
     cid: s.doc(s.string, 'the CID; for an invalid line, its `cid` or `path` as written'),
     name: s.string,

@@ -1,4 +1,4 @@
-import { PinService, type PinsDeps } from '../../../claims/index.ts'
+import { type DefaultsDeps, PinService, type PinsDeps, ReplicationDefaults } from '../../../claims/index.ts'
 import type { ServiceInputs } from './inputs.ts'
 
 export interface PinParts {
@@ -41,4 +41,21 @@ export function wirePins(
     logger,
   }
   return { pins: new PinService(deps), pinsDeps: deps }
+}
+
+export function wireDefaults(
+  inputs: ServiceInputs,
+  { bulk, administrator, status, placement }: Pick<DefaultsDeps, 'bulk' | 'administrator' | 'status' | 'placement'>,
+): ReplicationDefaults {
+  const { self, clock, remote, logger, consensus, history, policy, isRestart, replicationSetting } = inputs.common
+  return new ReplicationDefaults({
+    bulk,
+    records: { self, consensus, policy, history, isRestart, clock, logger },
+    administrator,
+    setting: replicationSetting,
+    status,
+    placement,
+    capacity: inputs.capacity.capacity,
+    remote,
+  })
 }

@@ -1,6 +1,7 @@
 import type { AccountService } from '@cluster/account-service'
 import type { Publishing } from '@cluster/publishing'
 import type { Undo } from '@cluster/replica'
+import type { ReplicationDefaults } from '../../../claims/index.ts'
 import type { Placement } from '../../../placement/index.ts'
 import type { StatusService } from '../../../status/index.ts'
 import { wireAccounts } from './accounts.ts'
@@ -8,7 +9,7 @@ import { type CollectionParts, type ContentParts, wireCollection, wireContent } 
 import { wireUndo } from './history.ts'
 import type { ServiceInputs } from './inputs.ts'
 import { type PeerParts, wirePeers } from './peers.ts'
-import { type PinParts, wirePins } from './pins.ts'
+import { type PinParts, wireDefaults, wirePins } from './pins.ts'
 import { wirePlacement } from './placement.ts'
 import { wirePublishing } from './publishing.ts'
 import { wireStatus } from './status.ts'
@@ -20,6 +21,7 @@ export interface ServiceParts extends PeerParts, PinParts, ContentParts, Collect
   readonly status: StatusService
   readonly publishing: Publishing
   readonly accounts: AccountService
+  readonly defaults: ReplicationDefaults
 }
 
 /** What users and other peers call. The earlier groups must have loaded their stored state. */
@@ -35,5 +37,18 @@ export function wireServices(inputs: ServiceInputs): ServiceParts {
   const sites = { of: publishing.sitesOf }
   const accounts = wireAccounts(inputs, { placement, status, pins, pinsDeps, sites, following, ...content })
   const collection = wireCollection(inputs, pins)
-  return { ...members, undo, placement, status, pins, pinsDeps, publishing, accounts, ...content, ...collection }
+  const defaults = wireDefaults(inputs, { bulk: pinsDeps, administrator: accounts.administrator, status, placement })
+  return {
+    ...members,
+    undo,
+    placement,
+    status,
+    pins,
+    pinsDeps,
+    publishing,
+    accounts,
+    defaults,
+    ...content,
+    ...collection,
+  }
 }

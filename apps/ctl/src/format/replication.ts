@@ -1,0 +1,56 @@
+import {
+  type DefaultReplication,
+  type ExistingPins,
+  type Factors,
+  formatBytes,
+  formatFactors,
+  type PeerReplication,
+  type ReplicationPlan,
+} from '@cluster/interface'
+import { countOf } from './human.ts'
+
+const nameOf = ({ peer, peername }: PeerReplication): string => peername || peer
+const shown = (factors: Factors | undefined): string => (factors === undefined ? '?' : formatFactors(factors))
+
+function sourceText({ source, factors, configured }: PeerReplication): string {
+  if (source === 'unknown') return 'it does not respond'
+  if (source === 'unsupported') return 'always from its service.json: it is a Go peer or an older release'
+  if (source === 'config') return 'from its service.json'
+  return `from the cluster${shown(configured) === shown(factors) ? '' : `, in place of ${shown(configured)} in its service.json`}`
+}
+
+export const replicationText = ({ factors, isSet, peers }: DefaultReplication): string =>
+  [
+    isSet
+      ? `Default replication: ${shown(factors)}`
+      : 'The cluster has no default replication, so each peer uses its own. To set one: ipfs-cluster-ctl replication set N',
+    ...peers.map((peer) => `${nameOf(peer)} | ${shown(peer.factors)} | ${sourceText(peer)}`),
+  ].join('\n')
+
+function existingLines({ from, pins, others, bytes, plannedBytes }: ExistingPins, isIncluded: boolean): string[] {
+  const followers = `${countOf(pins, 'pin')} with the former default (${shown(from)})`
+  if (!isIncluded) return pins === 0 ? [] : [`Unchanged: ${followers}. To change them too, add --existing`]
+  return [
+    `To change: ${pins === 0 ? 'no existing pin' : followers}`,
+    ...(others === 0 ? [] : [`Unchanged: ${countOf(others, 'pin')} with other factors`]),
+    ...(pins === 0 ? [] : [`Their replicas: about ${formatBytes(bytes)} -> ${formatBytes(plannedBytes)}`]),
+  ]
+}
+
+export function planText(
+  { current, factors, existing, freeBytes }: ReplicationPlan,
+  includesExisting: boolean,
+): string {
+  const named = (label: string, source: PeerReplication['source']) => {
+    const names = current.peers.filter((peer) => peer.source === source).map(nameOf)
+    return names.length === 0 ? [] : [`${label}: ${names.join(', ')}`]
+  }
+  const [before, after] = [shown(current.factors), shown(factors)]
+  return [
+    `Default replication: ${before === after ? after : `${before} -> ${after}`}`,
+    ...existingLines(existing, includesExisting),
+    `Free now: ${formatBytes(freeBytes)} on ${countOf(current.peers.length, 'peer')}`,
+    ...named('Not responding, and will follow when back', 'unknown'),
+    ...named('Go peers and older releases keep the default in their own service.json', 'unsupported'),
+  ].join('\n')
+}

@@ -1,0 +1,199 @@
+import { targetOf } from '@cluster/accounts'
+import {
+  type AbortOptions,
+  badRequest,
+  type ChangeOptions,
+  type DefaultReplication,
+  FACTORS_SYNTAX,
+  type Factors,
+  formatBytes,
+  formatFactors,
+  type OwnReplication,
+  type PeerId,
+  type PeerReplication,
+  type Pin,
+  parseFactors,
+  type ReplicationPlan,
+  type RestoredPin,
+} from '@cluster/interface'
+import { type Administrator, assertWritable } from '@cluster/peer-kit'
+import { type RemotePeers, replicationOn } from '@cluster/peer-kit/rpc'
+import { CidSet } from '@cluster/pinset'
+import { type RecordDeps, removeRecord, writeRecord } from '@cluster/publishing'
+import type { Capacity } from '@cluster/replica'
+import { callAll } from '@cluster/runtime'
+import type { Placement } from '../../placement/index.ts'
+import type { StatusService } from '../../status/index.ts'
+import { applyBulkChange } from '../bulk/apply.ts'
+import type { Plan } from '../bulk/plan.ts'
+import type { BulkDeps } from '../deps.ts'
+import { type Change, followers } from './followers.ts'
+import { Footprint, type PeerRoom } from './footprint.ts'
+import { areSame, entryOf, type ReplicationSetting, SETTING } from './setting.ts'
+
+export interface DefaultsDeps {
+  readonly bulk: BulkDeps
+  readonly records: RecordDeps
+  readonly administrator: Administrator
+  readonly setting: ReplicationSetting
+  readonly status: Pick<StatusService, 'overview'>
+  readonly placement: Pick<Placement, 'availablePeers' | 'rooms' | 'sizer' | 'spreadSurplus'>
+  readonly capacity: Pick<Capacity, 'isFull'>
+  readonly remote: Pick<RemotePeers, 'releaseOf' | 'replication'>
+}
+
+type Scope = { readonly includesExisting?: boolean } & AbortOptions
+
+const PEER_TIMEOUT_MS = 2_000
+
+/** Shows, plans and changes the default replication of the cluster. */
+export class ReplicationDefaults {
+  readonly #deps: DefaultsDeps
+
+  constructor(deps: DefaultsDeps) {
+    this.#deps = deps
+  }
+
+  async replicationHere(): Promise<OwnReplication> {
+    return this.#deps.setting.own
+  }
+
+  async replication(options: AbortOptions = {}): Promise<DefaultReplication> {
+    const { bulk, setting, remote } = this.#deps
+    const { self, peerSet, policy, peerNames, clock } = bulk
+    const members = new Set([self, ...peerSet.storagePeers(), ...(policy.sync.offlinePeers?.() ?? [])])
+    const ask = (peer: PeerId, to: AbortOptions) =>
+      peer === self ? this.replicationHere() : replicationOn(remote, peer, to)
+    const peers: PeerReplication[] = []
+    for await (const reply of callAll([...members], ask, { ...options, clock, limitMs: PEER_TIMEOUT_MS })) {
+      const named = { peer: reply.peer, peername: peerNames.nameOf(reply.peer) ?? '' }
+      const own = 'value' in reply ? reply.value : 'unknown'
+      if (typeof own === 'string') peers.push({ ...named, source: own })
+      else {
+        const { factors, configured, isSet } = own
+        peers.push({ ...named, source: isSet ? 'cluster' : 'config', factors, configured })
+      }
+    }
+    const { factors, isSet } = setting.own
+    return {
+      factors,
+      isSet,
+      peers: peers.sort((a, b) => a.peername.localeCompare(b.peername, 'en', { numeric: true })),
+    }
+  }
+
+  async replicationPlan(factors: Factors, { includesExisting, signal }: Scope = {}): Promise<ReplicationPlan> {
+    const options = signal ? { signal } : {}
+    const change = await this.#changeTo(factors, options)
+    const [current, rooms] = await Promise.all([this.replication(options), this.#rooms(options)])
+    const { pins, others, estimate } = await this.#measure(change, rooms, options)
+    const { bytes, plannedBytes, neededBytes, availableBytes } = estimate
+    const lackOfSpace =
+      includesExisting && neededBytes > availableBytes
+        ? `the existing pins need ${formatBytes(neededBytes)} more, but the peers that lack them have room for ${formatBytes(availableBytes)}. Add space or a peer, or change only the default for new pins`
+        : undefined
+    const refusal = this.#lackOfPeers(factors) ?? lackOfSpace
+    return {
+      current,
+      factors,
+      existing: { ...(change.from && { from: change.from }), pins, others, bytes, plannedBytes },
+      freeBytes: Math.round(rooms.reduce((sum, { roomBytes = 0 }) => sum + roomBytes, 0)),
+      ...(refusal !== undefined && { refusal }),
+    }
+  }
+
+  /** The default changes first, so that no pin with the former factors is added behind the edit. */
+  async *replicationSet(
+    factors: Factors,
+    {
+      includesExisting = false,
+      isDryRun = false,
+      ...options
+    }: { readonly isDryRun?: boolean } & Scope & ChangeOptions = {},
+  ): AsyncIterable<readonly RestoredPin[]> {
+    const { bulk, records, administrator, setting, placement } = this.#deps
+    const reads = options.signal ? { signal: options.signal } : {}
+    assertWritable(bulk)
+    const change = await this.#changeTo(factors, reads)
+    const refusal = includesExisting
+      ? (await this.replicationPlan(factors, { includesExisting, ...reads })).refusal
+      : this.#lackOfPeers(factors)
+    if (refusal !== undefined) throw badRequest(`cannot set the replication to ${formatFactors(factors)}: ${refusal}`)
+    const { factors: former, isSet } = setting.own
+    if (!isDryRun && !(isSet && areSame(former, factors)))
+      await writeRecord(records, SETTING, () => entryOf(factors, former), options)
+    if (!includesExisting) return
+    const plan = async (all: Plan) => {
+      for await (const { steps } of followers(bulk, administrator, change, reads)) await all.add(steps)
+    }
+    for await (const results of applyBulkChange(
+      bulk,
+      administrator,
+      { command: 'edit', plan },
+      { ...options, isDryRun },
+    )) {
+      yield results
+      const changed = results.filter(({ change, error }) => change === 'change' && error === '')
+      if (!isDryRun) await placement.spreadSurplus(changed, reads)
+    }
+  }
+
+  async replicationUnset(options: ChangeOptions = {}): Promise<void> {
+    await this.#deps.bulk.policy.catchUp(options)
+    await removeRecord(this.#deps.records, SETTING.cid, options)
+  }
+
+  /** If the cluster has these factors already, the change that brought them is meant, so that it can be completed. */
+  async #changeTo(to: Factors, options: AbortOptions): Promise<Change> {
+    const { bulk, setting } = this.#deps
+    const text = formatFactors(to)
+    if (parseFactors(text) === undefined) throw badRequest(`the replication must be ${FACTORS_SYNTAX}, not ${text}`)
+    await bulk.policy.catchUp(options)
+    const { own, stored } = setting
+    return areSame(own.factors, to) ? { from: stored?.former, to, until: stored?.since } : { from: own.factors, to }
+  }
+
+  #lackOfPeers({ min }: Factors): string | undefined {
+    const { length } = this.#deps.placement.availablePeers()
+    if (min <= length) return undefined
+    const range = length === 0 ? '' : `, or allow fewer replicas with the range ${length}-${min}`
+    return `each pin would need ${min} peers, but only ${length} can take pins. Start or add peers${range}`
+  }
+
+  async #rooms(options: AbortOptions): Promise<readonly PeerRoom[]> {
+    const { status, placement, capacity } = this.#deps
+    const { peers } = await status.overview(options)
+    const rooms = placement.rooms()
+    return peers.map(({ peer, usedBytes }) => {
+      const room = capacity.isFull(peer) ? 0 : rooms.get(peer)
+      return {
+        peer,
+        usedBytes: usedBytes === undefined ? undefined : Number(usedBytes),
+        roomBytes: room === undefined ? undefined : Math.max(0, room),
+      }
+    })
+  }
+
+  async #measure(change: Change, rooms: readonly PeerRoom[], options: AbortOptions) {
+    const { bulk, administrator, placement } = this.#deps
+    const [footprint, sizer, seen] = [new Footprint(rooms), placement.sizer(), new CidSet()]
+    const counts = { pins: 0, others: 0 }
+    for await (const { steps, others } of followers(bulk, administrator, change, options)) {
+      counts.pins += steps.length
+      counts.others += others
+      const stored: (readonly [Pin, Factors])[] = []
+      for (const { pin: claim, edit: { replicationFactorMin: min = 0, replicationFactorMax: max = 0 } = {} } of steps) {
+        const { cid } = targetOf({ ...claim, isWrapped: claim.request?.isWrapped })
+        const pin = seen.has(cid) ? undefined : await bulk.state.get(cid)
+        seen.add(cid)
+        if (pin !== undefined) stored.push([pin, { min, max }])
+      }
+      const sizes = await sizer.sizesOf(
+        stored.map(([pin]) => pin),
+        options,
+      )
+      for (const [i, [pin, factors]] of stored.entries()) footprint.add(pin, sizes[i] ?? sizer.mean, factors)
+    }
+    return { ...counts, estimate: footprint.estimate() }
+  }
+}
