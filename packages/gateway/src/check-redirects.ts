@@ -1,4 +1,5 @@
 import { unescape as percentDecoded } from 'node:querystring'
+import { endsWithAnyName, fixedNamesOf } from './pattern.ts'
 import { applyRules, isHiding, type Rule } from './redirects/match.ts'
 import { parseRedirects, REDIRECTS_BYTES_MAX, tooLarge } from './redirects/parse.ts'
 
@@ -23,7 +24,7 @@ const urlsOf = (path: string): string[][] =>
 
 /** Returns each file that one of these rules matches for any visitor, with the line of the rule. */
 function filesMatching(rules: readonly Rule[], paths: readonly string[]): [path: string, line: number][] {
-  const general = rules.map(({ from, splat, line }) => ({ from, splat, line, to: '/', status: 200 }))
+  const general = rules.map(({ from, line }) => ({ from, line, to: '/', status: 200 }))
   return (general.length > 0 ? paths : []).flatMap((path): [string, number][] => {
     const line = urlsOf(path).flatMap((names) => applyRules(general, names)?.line ?? [])[0]
     return line === undefined ? [] : [[path, line]]
@@ -39,14 +40,14 @@ function* idleRules(rules: readonly Rule[], paths: readonly string[] | undefined
   const files = new Map(paths?.flatMap((path) => urlsOf(path).map((names) => [keyOf(names.join('/')), path])))
   // Statuses 200 and 404 are the usual fallbacks, which are meant to come after the files, as is a rule for all paths.
   const diverting = rules.filter(
-    ({ isForced, status, from }) => !isForced && status !== 200 && status !== 404 && from.length > 0,
+    ({ isForced, status, from }) => !isForced && status !== 200 && status !== 404 && from.parts.length > 0 && from.splatAt !== 0,
   )
   const matched = new Map(filesMatching(diverting, paths ?? []).map(([path, line]) => [line, path]))
   let catchAll: Rule | undefined
   for (const rule of rules.filter(({ unsupported }) => unsupported === undefined)) {
-    const { line, from, splat, to, status, isForced } = rule
-    const path = splat || from.some(({ isPlaceholder }) => isPlaceholder) ? undefined : from.map(({ text }) => text)
-    const file = path ? files.get(path.join('/')) : matched.get(line)
+    const { line, from, to, status, isForced } = rule
+    const path = fixedNamesOf(from)
+    const file = path.length === from.parts.length ? files.get(path.join('/')) : matched.get(line)
     const destination = keyOf(percentDecoded(to.replace(/[?#].*/, '')))
     if (catchAll !== undefined)
       yield `line ${line}: the rule never applies, since line ${catchAll.line} matches every path: move it up`
@@ -54,7 +55,7 @@ function* idleRules(rules: readonly Rule[], paths: readonly string[] | undefined
       yield `line ${line}: the file ${JSON.stringify(file)} is served instead, unless you write the status as ${status}!`
     else if (paths && status === 200 && !/:|^\/\.netlify\//.test(to) && !files.has(destination))
       yield `line ${line}: "to" is ${JSON.stringify(to)}, but the site has no such file`
-    if (isUnconditional(rule) && from.length === 0 && splat?.prefix === '' && splat.suffix === '') catchAll ??= rule
+    if (isUnconditional(rule) && from.parts.length === 1 && from.splatAt === 0 && endsWithAnyName(from)) catchAll ??= rule
   }
 }
 

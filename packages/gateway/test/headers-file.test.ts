@@ -19,6 +19,8 @@ it.each([
   ['/*.js', '/a.json', undefined],
   ['/ab*ba', '/aba', undefined],
   ['/*/:id.html', '/a/b/c.html', 'a/b|c'],
+  ['/:name-:id.js', '/a-b-c.js', ':splat|c'],
+  ['https://:id-og.example.net/', '/', undefined],
   ['/:id', '/a/b', undefined],
   ['/:id', '/', undefined],
   ['/caf%C3%A9/:id/', '/café/%0D%0A;', ':splat|%0D%0A%3B'],

@@ -5,6 +5,7 @@ import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { isEncoded } from '../src/codings.ts'
 import { sniffType } from '../src/media-type.ts'
+import { capturesOf, patternOf } from '../src/pattern.ts'
 import { applyRules, locationOf } from '../src/redirects/match.ts'
 import { parseRedirects } from '../src/redirects/parse.ts'
 import { parseRequest } from '../src/request.ts'
@@ -48,6 +49,28 @@ describe('a request', () => {
   })
 })
 
+it('a pattern matches and captures what its regular expression would', async () => {
+  const text = fc.string({ unit: fc.constantFrom('a', '-'), maxLength: 2 })
+  const part = fc.array(text, { minLength: 1, maxLength: 4 }).map((texts) => texts.join(':P') || 'a')
+  const splat = fc.tuple(text, text).map((texts) => texts.join('*'))
+  const names = fc.array(fc.string({ unit: fc.constantFrom('a', '-'), minLength: 1, maxLength: 6 }), {
+    minLength: 2,
+    maxLength: 3,
+  })
+  const parts = fc.oneof(fc.tuple(part, part), fc.tuple(splat, part), fc.tuple(part, splat))
+  await fc.assert(
+    fc.property(parts, names, (parts, names) => {
+      const written = parts.join('/')
+      const pattern = patternOf(written, '/', /:(P)/g)
+      if (typeof pattern === 'string') return expect.unreachable(pattern)
+      const expression = new RegExp(`^${written.replace('*', '(.*)').replaceAll(':P', '([^/]+)')}$`)
+      const values = capturesOf(pattern, names)?.map(([, value]) => value())
+      expect(values?.sort()).toEqual(expression.exec(names.join('/'))?.slice(1).sort())
+    }),
+    { numRuns: 3_000 },
+  )
+})
+
 describe('_redirects', () => {
   const apply = (text: string, names: readonly string[]) => {
     const parsed = parseRedirects(text)
@@ -60,6 +83,20 @@ describe('_redirects', () => {
     ['/a /b', '/a/c', undefined],
     ['/:y/:m /:m/:y-:m/:other', '/1/2', '/2/1-2/:other'],
     ['/:post-id /p/:post-id.html', '/1', '/p/1.html'],
+    ['/blog/:slug.html /posts/:slug', '/blog/a.b.html', '/posts/a.b'],
+    ['/blog/:slug.html /posts/:slug', '/blog/hello', undefined],
+    ['/post-:slug /posts/:slug', '/post-hello', '/posts/hello'],
+    ['/post-:slug /posts', '/post-hello', '/posts'],
+    ['/post-:slug /posts/:slug', '/post-', undefined],
+    ['/:file.:type /:type/:file', '/a.b.c', '/c/a.b'],
+    ['/:slug-old /:slug-new', '/a-old', '/a-new'],
+    ['/:slug-old /:slug', '/a', undefined],
+    ['/v:number /docs/:number', '/v2', '/docs/2'],
+    ['/Help:Cats /cats\n/Help:Dogs /dogs', '/Help:Dogs', '/dogs'],
+    ['/%3Aa /b', '/c', undefined],
+    ['/*/:page.php /:page/:splat', '/a/b/c.php', '/c/a/b'],
+    ['/é-:a /:a', '/e\u0301-b', '/b'],
+    ['/:path* /b', '/', expect.stringContaining('an asterisk and a placeholder in the same name')],
     ['/a/* /b/:splat', '/a', '/b/'],
     ['/v* https://a.example:81/:splat', '/v1/x', 'https://a.example:81/1/x'],
     ['/:q /find?q=:q', '/a&b', '/find?q=a%26b'],
@@ -119,6 +156,16 @@ describe('_redirects', () => {
         expect(new URL(to('a') ?? '', 'http://site.example').host).toBe('site.example')
         expect(namesOf(to('b') ?? '/open')[0]).toBe('open')
       }),
+    )
+  })
+
+  it('never lets a part of a name leave the directory of the destination', async () => {
+    const { rules = [] } = parseRedirects('/a-:x-:y /open/:x:y 200\n/a-:x /open/:x 200\n/b* /open/:splat 200')
+    await fc.assert(
+      fc.property(fc.constantFrom('/a-', '/b'), textOf('.', '..', '-', '/c'), (start, rest) => {
+        expect(namesOf(applyRules(rules, namesOf(start + rest))?.to ?? '/open')[0]).toBe('open')
+      }),
+      { examples: ['..', '.-.'].map((rest) => ['/a-', rest] as ['/a-', string]) },
     )
   })
 

@@ -2,7 +2,7 @@
 import { domainToASCII } from 'node:url'
 import { CODING_NAMES, isCoding } from '../codings.ts'
 import { encodingProblem, readLines } from '../lines.ts'
-import { capturesOf, type Pattern, PLACEHOLDER, patternOf } from './pattern.ts'
+import { capturesOf, type Pattern, patternOf } from '../pattern.ts'
 import { confined, replaces, type SiteHeaders, takesPlaceholders, whyReserved } from './policy.ts'
 
 /** The gateway ignores the lines of `_headers` that end after this many bytes. */
@@ -12,6 +12,7 @@ export const RESPONSE_BYTES_MAX = 8 * 1024
 const RULES_MAX = 1_000
 /** Each may repeat the whole path of a request. */
 const PLACEHOLDERS_MAX = 32
+const PLACEHOLDER = /:([A-Za-z]\w*)/g
 
 interface Header {
   /** In lower case. */
@@ -39,10 +40,10 @@ function ruleOf(text: string): HeaderRule | string {
   if (problem !== undefined) return problem
   if (hostText !== undefined && /^$|:\d+$/.test(hostText)) return 'a URL must have a host, and no port'
   const asciiHost = hostText?.replace(/[^.]+/g, (label) => (/[:*]|^\d+$/.test(label) ? label : domainToASCII(label)))
-  const host = asciiHost === undefined ? undefined : patternOf(asciiHost, '.')
-  const path = patternOf(pathText, '/')
-  if (typeof host === 'string') return host
-  return typeof path === 'string' ? path : { host, path, headers: [] }
+  const host = asciiHost === undefined ? undefined : patternOf(asciiHost, '.', PLACEHOLDER)
+  const path = patternOf(pathText, '/', PLACEHOLDER)
+  if (typeof host === 'string') return `a host ${host}`
+  return typeof path === 'string' ? `a path ${path}` : { host, path, headers: [] }
 }
 
 function headerOf(text: string): Header | undefined {
@@ -123,7 +124,8 @@ export function headersFor(
     const captures = new Map([...ofHost, ...ofPath])
     const expand = (whole: string, word: string): string => {
       const capture = captures.get(word)
-      return capture && ++placeholders <= PLACEHOLDERS_MAX ? capture() : whole
+      if (capture === undefined || ++placeholders > PLACEHOLDERS_MAX) return whole
+      return encodeURIComponent(capture()).replaceAll('%2F', '/')
     }
     for (const { name, value: template, isReplacing } of rule.headers) {
       const value = takesPlaceholders(name) ? template?.replace(PLACEHOLDER, expand) : template

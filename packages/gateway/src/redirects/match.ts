@@ -1,17 +1,16 @@
 // Finds the rule of `_redirects` for a request.
 import { ClusterError } from '@cluster/interface'
+import { capturesOf, type Pattern } from '../pattern.ts'
 import type { GatewayRequest } from '../request.ts'
 import { encodeName, encodePath, namesOf } from '../url-path.ts'
 
 const DESTINATION_MAX = 8 * 1024
-export const PLACEHOLDER = /:([A-Za-z_][\w-]*)/g
+/** As on Netlify and in the IPFS specification, its name may have hyphens. */
+export const PLACEHOLDER = /:([A-Za-z_]\w*(?:-\w+)*)/g
 
-/** Its names are in Unicode's composed form. */
-export interface Pattern {
-  /** For each name of the path, the name itself or a placeholder. */
-  readonly from: readonly { readonly text: string; readonly isPlaceholder: boolean }[]
-  /** Set if the rule has an asterisk: what the rest of the path starts and ends with. */
-  readonly splat: { readonly prefix: string; readonly suffix: string } | undefined
+/** The requests that a rule matches. */
+export interface Scope {
+  readonly from: Pattern
   /** An `https` rule also matches HTTP, which Netlify would first have redirected to HTTPS. */
   readonly origin?: { readonly host: string; readonly isHttpOnly: boolean } | undefined
   /** All parameters that the request has, each with its value or a placeholder. */
@@ -36,10 +35,10 @@ export interface Action {
   readonly isMeantToHide?: boolean
 }
 
-export type Rule = Pattern & Action & { readonly line: number }
+export type Rule = Scope & Action & { readonly line: number }
 
 type Names = readonly string[]
-type Values = Map<string, string>
+type Values = Map<string, () => string>
 /** What the rules of a site may depend on, besides the path. */
 export type Visit = Pick<GatewayRequest, 'scheme' | 'host' | 'port' | 'hasFinalSlash' | 'search' | 'headers'>
 
@@ -48,33 +47,19 @@ export const isRedirect = (status: number): boolean => status >= 300 && status <
 /** Whether a rule puts an error in the place of files. */
 export const isHiding = ({ isForced = false, status }: Action): boolean => isForced && status >= 400
 
-/** Returns the value of each placeholder, or undefined if the path does not match. */
-function pathValues({ from, splat }: Pattern, names: Names, composed: Names): Values | undefined {
-  if (splat === undefined ? names.length !== from.length : names.length < from.length) return undefined
-  if (!from.every(({ text, isPlaceholder }, i) => isPlaceholder || text === composed[i])) return undefined
-  const values = new Map(from.flatMap(({ text, isPlaceholder }, i) => (isPlaceholder ? [[text, names[i] ?? '']] : [])))
-  if (splat === undefined) return values
-  const { prefix, suffix } = splat
-  const rest = [names, composed]
-    .map((form) => form.slice(from.length).join('/'))
-    .find((text) => text.startsWith(prefix) && text.slice(prefix.length).endsWith(suffix))
-  return rest === undefined ? undefined : values.set('splat', rest.slice(prefix.length, rest.length - suffix.length))
-}
-
 /** Adds the values of the placeholders. Returns false if the query does not match. */
 function addQueryValues(values: Values, wanted: ReadonlyMap<string, string>, given: ReadonlyMap<string, string>) {
   if (given.size !== wanted.size) return false
   for (const [name, pattern] of wanted) {
     const value = given.get(name)
-    // With a dot segment, a visitor could lead a rewrite to any file.
-    if (value === undefined || value.split('/').includes('..')) return false
-    if (pattern.startsWith(':')) values.set(pattern.slice(1), value)
+    if (value === undefined) return false
+    if (pattern.startsWith(':')) values.set(pattern.slice(1), () => value)
     else if (pattern !== value) return false
   }
   return true
 }
 
-const isAt = ({ origin }: Pattern, visit: Visit | undefined): boolean =>
+const isAt = ({ origin }: Scope, visit: Visit | undefined): boolean =>
   origin === undefined || (origin.host === visit?.host && !(origin.isHttpOnly && visit.scheme === 'https'))
 
 /** Returns the values that a visitor has for each condition. As on Netlify, only the first language counts. */
@@ -92,9 +77,9 @@ function traitsOf({ cookie = '', 'accept-language': accepted = '' }: Visit['head
 function expand(to: string, values: Values): string {
   const pathEnd = to.search(/[?#]|$/)
   const expanded = to.replace(PLACEHOLDER, (whole, word: string, at: number) => {
-    // A hyphen may be part of a placeholder, or follow one, as in `:year-:month`.
+    // A hyphen may be part of a placeholder, or follow one, as in `:slug-old`.
     const name = values.has(word) ? word : (word.split('-', 1)[0] ?? '')
-    const value = values.get(name)
+    const value = values.get(name)?.()
     if (value === undefined) return whole
     return (
       value
@@ -122,9 +107,13 @@ function returnOf(rule: Rule, names: Names, visit: Visit): 'same' | 'slash' | un
   return next.pathname.endsWith('/') === visit.hasFinalSlash ? 'same' : 'slash'
 }
 
-/** Applies a rule whose path matches. Returns undefined if it would only send a visitor in a circle. */
+const parentSegmentsOf = (to: string): number => to.replace(/[?#].*/, '').match(/\/\.\.(?=\/|$)/g)?.length ?? 0
+
+/** Applies a rule whose path matches. Returns undefined if it would send a visitor in a circle, or out of `to`. */
 function applied(rule: Rule, values: Values, names: Names, visit: Visit | undefined): Rule | undefined {
   const match = { ...rule, to: expand(rule.to, values) }
+  // With a dot segment in a query or in a part of a name, a visitor could lead a rewrite to any file.
+  if (parentSegmentsOf(match.to) > parentSegmentsOf(rule.to)) return undefined
   const back = visit && isRedirect(rule.status) ? returnOf(match, names, visit) : undefined
   if (back === 'same') return undefined
   // A page that exists redirects to its own spelling, which a forced rule would undo.
@@ -151,8 +140,9 @@ export function applyRules(
     return condition.values.some((value) => has.has(value))
   }
   for (const rule of rules) {
-    const values = isAt(rule, visit) ? pathValues(rule, names, composed) : undefined
-    if (values === undefined) continue
+    const captures = isAt(rule, visit) ? capturesOf(rule.from, names, composed) : undefined
+    if (captures === undefined) continue
+    const values = new Map(captures)
     query ??= new Map(new URLSearchParams(visit?.search))
     if (rule.query !== undefined && !addQueryValues(values, rule.query, query)) continue
     const match = (rule.conditions ?? []).every(holds) ? applied(rule, values, names, visit) : undefined

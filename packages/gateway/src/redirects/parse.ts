@@ -1,9 +1,9 @@
 // The `_redirects` file. A site takes the syntax of Netlify and Cloudflare Pages, and the host of a CID only the subset
 // in https://specs.ipfs.tech/http-gateways/web-redirects-file/
 import { domainToASCII } from 'node:url'
-import { decodePercent } from '@cluster/rest-api/serving'
 import { encodingProblem, readLines } from '../lines.ts'
-import { type Action, type Condition, isRedirect, type Pattern, PLACEHOLDER, type Rule } from './match.ts'
+import { type Pattern, patternOf } from '../pattern.ts'
+import { type Action, type Condition, isRedirect, PLACEHOLDER, type Rule, type Scope } from './match.ts'
 
 /** The limit of the specification, and one that holds the 2,100 rules that Cloudflare allows. */
 export const REDIRECTS_BYTES_MAX = { cid: 64 * 1024, site: 256 * 1024 }
@@ -30,35 +30,35 @@ export interface Redirects {
 
 export const tooLarge = (bytes: number): Redirects => ({ problem: `redirects file size cannot exceed ${bytes} bytes` })
 
-const decoded = (text: string): string => (decodePercent(text) ?? text).normalize()
 const hasTooManyPlaceholders = (to: string): boolean => (to.match(PLACEHOLDER)?.length ?? 0) > PLACEHOLDERS_MAX
 
+/**
+ * Percent-encodes what only looks like a placeholder, or like a part of one. The syntax cannot tell `/v:number` from
+ * `/wiki/Help:Contents`, or `/:post-id` from `/:slug-old`, but the placeholders of the destination can.
+ */
+function withLiteralsEncoded(path: string, to: string): string {
+  const firstWord = (name: string) => name.split('-', 1)[0] ?? ''
+  const used = new Set(Array.from(to.matchAll(PLACEHOLDER), ([, name = '']) => [name, firstWord(name)]).flat())
+  return path.replace(PLACEHOLDER, (whole, name: string, at: number) => {
+    if (used.has(name)) return whole
+    if (used.has(firstWord(name))) return whole.replace('-', '%2D')
+    return /[\p{L}\p{M}\d]/u.test(path.charAt(at - 1)) ? `%3A${name}` : whole
+  })
+}
+
 /** Returns the paths that a rule matches, or what is wrong with them. */
-function pathPatternOf(path: string): Pattern | string {
-  const [start = '', end, ...more] = path.split(/\*+/)
-  if (more.length > 0) return '"from" may have only one asterisk, which also matches slashes'
-  const parts = start.split('/')
-  const splat = end === undefined ? undefined : { prefix: parts.pop() ?? '', suffix: end.replace(/\/$/, '') }
-  if (end?.includes('/:')) return '"from" may have no placeholder after its asterisk'
-  const placeholders = [...parts.filter((part) => part.startsWith(':')), ...(splat ? [':splat'] : [])]
-  if (new Set(placeholders).size < placeholders.length) return PLACEHOLDER_TWICE
-  return {
-    from: parts
-      .filter((part) => part !== '')
-      .map((part) =>
-        part.startsWith(':')
-          ? { text: part.slice(1), isPlaceholder: true }
-          : { text: decoded(part), isPlaceholder: false },
-      ),
-    splat: splat && { prefix: decoded(splat.prefix), suffix: decoded(splat.suffix) },
-  }
+function pathPatternOf(path: string, to = ''): Pattern | string {
+  const pattern = patternOf(withLiteralsEncoded(path, to), '/', PLACEHOLDER)
+  if (typeof pattern === 'string') return `"from" ${pattern}`
+  const names = pattern.parts.flatMap(({ placeholders }) => placeholders)
+  return new Set(names).size < names.length ? PLACEHOLDER_TWICE : pattern
 }
 
 /** Returns why the specification rejects a line. */
 function specificationProblem([from = '', to, code = '301', ...extra]: readonly string[]): string | undefined {
   if (!from.startsWith('/')) return '"from" must start with a slash'
   if (from.slice(0, -1).includes('*')) return '"from" may have an asterisk only at its end'
-  if (pathPatternOf(from) === PLACEHOLDER_TWICE) return PLACEHOLDER_TWICE
+  if (pathPatternOf(from, to) === PLACEHOLDER_TWICE) return PLACEHOLDER_TWICE
   if (to === undefined || extra.length > 0) return NO_RULE
   if (!SPECIFIED_STATUSES.includes(code))
     return `the status is ${JSON.stringify(code)}, but must be one of: ${SPECIFIED_STATUSES.join(', ')}`
@@ -82,17 +82,17 @@ function partsOf([from = '', ...words]: readonly string[]) {
 type Parts = ReturnType<typeof partsOf>
 
 /** Returns the requests that a rule matches, or what is wrong with them. */
-function patternOf({ from, query }: Parts): Pattern | string {
+function scopeOf({ from, query, to }: Parts): Scope | string {
   const [, scheme, authority, path = '', search = ''] = /^(?:(https?):\/\/([^/?]*))?([^?]*)\??(.*)$/is.exec(from) ?? []
   if (from.includes('#')) return '"from" has a fragment, which browsers do not send'
   if (authority === undefined && !/^[/*]/.test(path)) return '"from" must start with a slash, http:// or https://'
   const host = authority && (/[:*]/.test(authority) ? '' : domainToASCII(authority))
   if (host === '') return 'the host in "from" must be a name, without a port, an asterisk or a placeholder'
-  const pattern = pathPatternOf(path)
+  const pattern = pathPatternOf(path, to)
   if (typeof pattern === 'string') return pattern
   const parameters = [...new URLSearchParams([search, ...query].join('&'))]
   return {
-    ...pattern,
+    from: pattern,
     origin: host === undefined ? undefined : { host, isHttpOnly: scheme?.toLowerCase() === 'http' },
     query: parameters.length > 0 ? new Map(parameters) : undefined,
   }
@@ -130,27 +130,27 @@ function actionOf({ from, to: given, code = '301', conditions: words }: Parts): 
 }
 
 /** Returns why a valid rule may not do what its author meant. */
-function doubtAbout({ to, splat, conditions = [] }: Rule): string | undefined {
+function doubtAbout({ from, to, conditions = [] }: Rule): string | undefined {
   if (conditions.some(({ name }) => name === 'country'))
     return 'Country matches only the cookie nf_country: the gateway does not locate visitors'
   if (to.startsWith('/.netlify/')) return '"to" is a function or a service of Netlify, which the gateway does not have'
   if (/^[^?#]*\*/.test(to)) return 'an asterisk in "to" is sent as it is: write :splat'
-  return splat === undefined && /:splat\b/.test(to) ? '"to" has :splat, but "from" has no asterisk' : undefined
+  return from.splatAt < 0 && /:splat\b/.test(to) ? '"to" has :splat, but "from" has no asterisk' : undefined
 }
 
 /** Returns no rule if its paths are unknown. A rule that is not supported fails the requests that it matches. */
 function ruleOf(words: readonly string[], line: number): { rule?: Rule; warning: string | undefined } {
   const parts = partsOf(words)
-  const [pattern, action] = [patternOf(parts), actionOf(parts)]
-  if (typeof pattern === 'string') return { warning: pattern }
+  const [scope, action] = [scopeOf(parts), actionOf(parts)]
+  if (typeof scope === 'string') return { warning: scope }
   if (typeof action !== 'string') {
-    const rule = { ...pattern, ...action, line }
+    const rule = { ...scope, ...action, line }
     return { rule, warning: encodingProblem(`${parts.from}${parts.to}`) ?? doubtAbout(rule) }
   }
   const hasRole = [...parts.query, ...parts.conditions].some((word) => /^role=/i.test(word))
-  const isMeantToHide = hasRole || (pattern.origin === undefined && parts.code?.endsWith('!') === true)
+  const isMeantToHide = hasRole || (scope.origin === undefined && parts.code?.endsWith('!') === true)
   const unsupported = `_redirects has an unsupported rule for this path: line ${line}: ${action}`
-  return { rule: { ...pattern, line, to: '/', status: 501, unsupported, isMeantToHide }, warning: action }
+  return { rule: { ...scope, line, to: '/', status: 501, unsupported, isMeantToHide }, warning: action }
 }
 
 export function parseRedirects(file: Uint8Array | string): Redirects {

@@ -1,11 +1,11 @@
 // Finds the rule for a path of a site. A forced rule covers a file under each URL that leads to it.
 import { unescape as percentDecoded } from 'node:querystring'
+import { ANY_PATH, endsWithAnyName, fixedNamesOf } from '../pattern.ts'
 import { applyRules, isHiding, type Rule, type Visit } from './match.ts'
 
 type Names = readonly string[]
 
 const INDEX = 'index.html'
-const ANY_PATH = { from: [], splat: { prefix: '', suffix: '' } }
 
 /** Returns the other paths that may lead to the same page. */
 function aliasesOf(names: Names): Names[] {
@@ -39,10 +39,10 @@ export class SiteRules {
     const forced = this.#rules.filter(
       (rule) =>
         rule.isForced &&
-        !rule.splat &&
+        rule.from.splatAt < 0 &&
         rule.line < (own?.line ?? Infinity) &&
         // `/:language` is not meant for /index.html.
-        (isHiding(rule) || !rule.from.some(({ isPlaceholder }) => isPlaceholder)),
+        (isHiding(rule) || !endsWithAnyName(rule.from)),
     )
     const others = aliasesOf(names).flatMap((alias) => this.#apply(forced, alias) ?? [])
     return others.find((rule) => !leadsTo(rule, names)) ?? own
@@ -61,12 +61,11 @@ export class SiteRules {
   coveredPaths(): Names[] {
     // A redirect to the URL of the request, as from HTTP to HTTPS, never applies.
     const applies = (rule: Rule) =>
-      applyRules([{ ...rule, ...ANY_PATH, query: undefined, conditions: [] }], ['any'], this.#visit)?.isForced
+      applyRules([{ ...rule, from: ANY_PATH, query: undefined, conditions: [] }], ['any'], this.#visit)?.isForced
     return this.#rules
       .filter((rule) => rule.isForced && applies(rule))
       .flatMap(({ from }) => {
-        const end = from.findIndex(({ isPlaceholder }) => isPlaceholder)
-        const names = from.slice(0, end < 0 ? undefined : end).map(({ text }) => text)
+        const names = fixedNamesOf(from)
         return [names, ...aliasesOf(names)]
       })
   }
