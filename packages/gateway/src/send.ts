@@ -13,6 +13,7 @@ export const CORS_HEADERS = {
   'Access-Control-Allow-Headers': [
     'Cache-Control',
     'Content-Type',
+    'If-Match',
     'If-None-Match',
     'If-Range',
     'Range',
@@ -93,12 +94,14 @@ export async function send(deps: SendDeps, res: ServerResponse, answer: Answer, 
     const isPdf = typeof body !== 'string' && body.type === 'application/pdf'
     if (!isIsolated && !isPdf)
       headers['Content-Security-Policy'] = policy === undefined ? SANDBOX : `${SANDBOX}; ${policy}`
-    if (status === 416) headers['Cache-Control'] = 'no-store'
+    // These depend on headers of the request that a cache does not compare.
+    const isUnmet = status === 412 || status === 416
+    if (isUnmet) headers['Cache-Control'] = 'no-store'
     onWrite(0)
     if (!siteHeaders?.size) return res.writeHead(status, headers)
     return res.writeHead(
       status,
-      withSiteHeaders(headers, status === 416 ? withoutFileHeaders(siteHeaders) : siteHeaders),
+      withSiteHeaders(headers, isUnmet ? withoutFileHeaders(siteHeaders) : siteHeaders),
     )
   }
   const end = (bytes: Uint8Array | undefined): void => {

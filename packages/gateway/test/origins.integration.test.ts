@@ -101,3 +101,16 @@ it.each([
   const host = `${source.directory({ _redirects })}.ipfs.localhost`
   expect(await get('/a', { host })).toMatchObject({ status: 500, text: expect.stringContaining(problem) })
 })
+
+it('a download that resumes with If-Match does not go on in the next version of a site', async () => {
+  const { source, get } = await startGateway()
+  const host = 'own.example'
+  const _headers = '/*\n Cache-Control: max-age=600'
+  const publish = (text: string) => source.sites.set(host, source.directory({ 'app.apk': text, _headers }))
+  publish('first')
+  const { etag } = (await get('/app.apk', { host })).headers
+  const resume = () => get('/app.apk', { host, range: 'bytes=2-', 'if-match': etag })
+  expect(await resume()).toMatchObject({ status: 206, text: 'rst' })
+  publish('second')
+  expect(await resume()).toMatchObject({ status: 412, text: '', headers: { 'cache-control': 'no-store' } })
+})

@@ -127,6 +127,7 @@ const successOf = ({ answer, method, query }: Route, components: Components): Js
         200: { description: 'The content.', content: { ...content, ...formats } },
         206: { description: 'The requested range.', content },
         304: { description: 'The content matches `If-None-Match`.' },
+        412: { description: 'The content does not match `If-Match`.' },
         416: { description: 'The range starts after the end of the content.' },
       }
     }

@@ -36,8 +36,12 @@ export const encodeParameter = (name: string): string =>
 const isCached = (etag: string, tags = ''): boolean =>
   tags.split(',').some((tag) => ['*', etag.replace('W/', '')].includes(tag.trim().replace('W/', '')))
 
+/** `If-Match` compares strongly, so only `*` matches a weak ETag. */
+const isExpected = (etag: string, tags: string): boolean =>
+  tags.split(',').some((tag) => tag.trim() === '*' || (tag.trim() === etag && !etag.startsWith('W/')))
+
 interface Selection {
-  readonly status: 200 | 206 | 304 | 416
+  readonly status: 200 | 206 | 304 | 412 | 416
   readonly headers: Readonly<Record<string, string>>
   readonly range?: ByteRange
 }
@@ -52,6 +56,7 @@ export function selectRange(
   description: Readonly<Record<string, string>>,
   { servesFirstRange = false } = {},
 ): Selection {
+  if (!isExpected(etag, request['if-match'] || '*')) return { status: 412, headers: { 'Content-Length': '0' } }
   if (isCached(etag, request['if-none-match'])) return { status: 304, headers: {} }
   const described = { ...description, 'Accept-Ranges': size === undefined ? 'none' : 'bytes' }
   if (size === undefined) return { status: 200, headers: described }

@@ -78,7 +78,7 @@ export const BUCKET_OPERATIONS = {
   objectContent: route(
     'GET /buckets/:bucket/content',
     'read',
-    'Download an object. Supports `Range`, `If-Range` and `If-None-Match`.',
+    'Download an object. Supports `Range`, `If-Range`, `If-Match` and `If-None-Match`.',
     { kind: 'file' } as const,
     { query: [KEY] },
   ),

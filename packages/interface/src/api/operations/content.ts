@@ -185,7 +185,7 @@ export const CONTENT_OPERATIONS = {
   file: route(
     'GET /content/:namespace/*',
     'read',
-    'Download the file at an IPFS path or at `/name/NAME/PATH`, or its DAG as an archive. Supports `Range`, `If-Range` and `If-None-Match`.',
+    'Download the file at an IPFS path or at `/name/NAME/PATH`, or its DAG as an archive. Supports `Range`, `If-Range`, `If-Match` and `If-None-Match`.',
     { kind: 'file' } as const,
     { query: DOWNLOAD_OPTIONS, namespaces },
   ),
