@@ -40,7 +40,8 @@ function* idleRules(rules: readonly Rule[], paths: readonly string[] | undefined
   const files = new Map(paths?.flatMap((path) => urlsOf(path).map((names) => [keyOf(names.join('/')), path])))
   // Statuses 200 and 404 are the usual fallbacks, which are meant to come after the files, as is a rule for all paths.
   const diverting = rules.filter(
-    ({ isForced, status, from }) => !isForced && status !== 200 && status !== 404 && from.parts.length > 0 && from.splatAt !== 0,
+    ({ isForced, status, from }) =>
+      !isForced && status !== 200 && status !== 404 && from.parts.length > 0 && from.splatAt !== 0,
   )
   const matched = new Map(filesMatching(diverting, paths ?? []).map(([path, line]) => [line, path]))
   let catchAll: Rule | undefined
@@ -55,7 +56,8 @@ function* idleRules(rules: readonly Rule[], paths: readonly string[] | undefined
       yield `line ${line}: the file ${JSON.stringify(file)} is served instead, unless you write the status as ${status}!`
     else if (paths && status === 200 && !/:|^\/\.netlify\//.test(to) && !files.has(destination))
       yield `line ${line}: "to" is ${JSON.stringify(to)}, but the site has no such file`
-    if (isUnconditional(rule) && from.parts.length === 1 && from.splatAt === 0 && endsWithAnyName(from)) catchAll ??= rule
+    if (isUnconditional(rule) && from.parts.length === 1 && from.splatAt === 0 && endsWithAnyName(from))
+      catchAll ??= rule
   }
 }
 

@@ -4,6 +4,7 @@ import { ClusterError } from '@cluster/interface'
 import { LRUCache } from 'lru-cache'
 import { type Answer, IMMUTABLE, redirect, refusal } from './answer.ts'
 import type { DagReader, Entity } from './dag-reader.ts'
+import { ipfsPathHeader } from './ipfs-uri.ts'
 import { listingPage } from './pages.ts'
 import { applyRules, destinationOf, isRedirect, locationOf } from './redirects/match.ts'
 import { parseRedirects, REDIRECTS_BYTES_MAX, type Redirects, tooLarge } from './redirects/parse.ts'
@@ -52,11 +53,12 @@ export async function entityAnswer(context: Context, entity: Entity, isRewrite: 
 export function described({ request, target }: Context, entity: Entity, answer: Answer): Answer {
   if (typeof answer.body === 'string') return answer
   const { query, search, formats } = request
-  const path = encodePath(target.names) + (request.hasFinalSlash ? '/' : '')
+  const slash = request.hasFinalSlash ? '/' : ''
+  const path = encodePath(target.names) + slash
   const headers: Record<string, string> = {
     // A publication can end, which a cache must notice.
     'Cache-Control': target.isRootOnly ? 'no-cache' : IMMUTABLE,
-    'X-Ipfs-Path': target.rootPath + path,
+    ...ipfsPathHeader(target.rootPath + joinPath(target.names) + slash),
     ...answer.headers,
   }
   // With the CID of a directory, a visitor could list it through another host.

@@ -9,6 +9,7 @@ import type { FastifyPluginAsync } from 'fastify'
 import { type Answer, type ResponseKind, refusal, refusalOf, withHeaders } from './answer.ts'
 import { contentAnswer, createRedirectsCache } from './content.ts'
 import { DagCache, DagReader } from './dag-reader.ts'
+import { ipfsUriHeader } from './ipfs-uri.ts'
 import { isProbe, READY } from './probe.ts'
 import { isOnlyIfCached, parseRequest } from './request.ts'
 import { createRouter } from './routing.ts'
@@ -96,9 +97,15 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
       bytes += written
       if (written > 0 && !signal.aborted) wroteAt.set(res, clock.monotonic())
     }
+    /** Once the root is known, redirects and errors name the content too. */
+    let named: Answer['headers'] = {}
     const respond = (answer: Answer, isIsolated = false, dag?: DagReader) => {
       kind = answer.kind
-      return send(deps, res, answer, { isIsolated, onWrite, reserve: (copies) => dag?.reserve(copies) })
+      return send(deps, res, withHeaders(answer, named), {
+        isIsolated,
+        onWrite,
+        reserve: (copies) => dag?.reserve(copies),
+      })
     }
 
     const isLocal = isOnlyIfCached(headers)
@@ -110,6 +117,7 @@ function createHandler(deps: GatewayDeps & SendDeps, config: GatewayConfig) {
       const request = parseRequest(url, headers, config.ssl_cert_file !== '')
       const target = await route(request, signal)
       if ('status' in target) return await respond(target)
+      named = ipfsUriHeader(request, target)
       // Each block that is read ahead may listen.
       setMaxListeners(0, signal)
       const dag = await DagReader.open(reading, target, { format: request.formats[0], isLocal, signal })

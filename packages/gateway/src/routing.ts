@@ -14,7 +14,8 @@ import {
 import { parseCid } from '@cluster/interface/forms'
 import { base36 } from 'multiformats/bases/base36'
 import type { CID } from 'multiformats/cid'
-import { type Answer, redirect, refusal } from './answer.ts'
+import { type Answer, redirect, refusal, withHeaders } from './answer.ts'
+import { ipfsUriHeader } from './ipfs-uri.ts'
 import { type GatewayRequest, isDagFormat, QUERY_FORMATS } from './request.ts'
 import type { GatewayConfig } from './section.ts'
 import { encodePath, joinPath, namesOf } from './url-path.ts'
@@ -90,7 +91,8 @@ function onPathGateway(request: GatewayRequest, hasSubdomains: boolean): Target 
   if (hasSubdomains && !isDagFormat(formats[0])) {
     const { scheme, host, port, hasFinalSlash, search } = request
     const path = encodePath(names) + (hasFinalSlash || names.length === 0 ? '/' : '')
-    return redirect(301, `${scheme}://${labelOf(root)}.ipfs.${host}${port}${path}${search}`)
+    const location = `${scheme}://${labelOf(root)}.ipfs.${host}${port}${path}${search}`
+    return withHeaders(redirect(301, location), ipfsUriHeader(request, { root, names }))
   }
   if (request.headers['service-worker'] === 'script')
     throw badRequest('service workers are not allowed on an origin that all CIDs share: use a subdomain')

@@ -25,6 +25,7 @@ export const CORS_HEADERS = {
     'Content-Length',
     'Content-Range',
     'Etag',
+    'Ipfs-Uri',
     'X-Chunked-Output',
     'X-Ipfs-Path',
     'X-Ipfs-Roots',
@@ -99,10 +100,7 @@ export async function send(deps: SendDeps, res: ServerResponse, answer: Answer, 
     if (isUnmet) headers['Cache-Control'] = 'no-store'
     onWrite(0)
     if (!siteHeaders?.size) return res.writeHead(status, headers)
-    return res.writeHead(
-      status,
-      withSiteHeaders(headers, isUnmet ? withoutFileHeaders(siteHeaders) : siteHeaders),
-    )
+    return res.writeHead(status, withSiteHeaders(headers, isUnmet ? withoutFileHeaders(siteHeaders) : siteHeaders))
   }
   const end = (bytes: Uint8Array | undefined): void => {
     if (bytes === undefined || method === 'HEAD') return void res.end()

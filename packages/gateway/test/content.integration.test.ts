@@ -19,7 +19,7 @@ it('serves index.html after a redirect to the final slash, and revalidates it', 
       'content-type': 'text/html',
       etag: `"${docs}"`,
       'cache-control': 'public, max-age=29030400, immutable',
-      'x-ipfs-path': `${path}/`,
+      'ipfs-uri': `ipfs://${root}/d%C3%B3c/`,
       'x-ipfs-roots': `${root},${docs}`,
       'access-control-allow-origin': '*',
     },
@@ -42,6 +42,32 @@ it.each([
 ])('gives %s with the content %j the type %s', async (name, content, type) => {
   const { source, get } = await startGateway()
   expect((await get(`/ipfs/${source.directory({ [name]: content })}/${name}`)).headers['content-type']).toBe(type)
+})
+
+it.each([
+  ['/a.txt?format=raw', 200, '/a.txt', '/a.txt'],
+  ['//d%2F..%2Fa%2etxt', 200, '/a.txt', '/a.txt'],
+  ["/%23%20%25+!'(*)~", 200, '/%23%20%25%2B%21%27%28%2A%29~', "/# %+!'(*)~"],
+  ['/%f0%9f%8c%8d', 200, '/%F0%9F%8C%8D', undefined],
+  ['', 301, '', undefined],
+  ['/missing%0A/', 404, '/missing%0A/', undefined],
+])('names the content of %j in its response %i', async (path, status, uri, legacy) => {
+  const { source, get } = await startGateway()
+  const root = source.directory({ 'a.txt': 'a', "# %+!'(*)~": 'b', '🌍': 'c' })
+  source.blocks.set(`${root.toV0()}`, source.blocks.get(`${root}`) ?? expect.unreachable())
+  const { headers, ...response } = await get(`/ipfs/${root.toV0()}${path}`)
+  expect([response.status, headers['ipfs-uri']]).toEqual([status, `ipfs://${root}${uri}`])
+  expect(headers['x-ipfs-path']).toBe(legacy && `/ipfs/${root.toV0()}${legacy}`)
+  expect(headers['access-control-expose-headers']).toContain('Ipfs-Uri')
+})
+
+it('names the same content before and after the redirect to its subdomain, unless the name is too long', async () => {
+  const { source, get } = await startGateway()
+  const root = source.directory({ a: 'a' })
+  const named = { 'ipfs-uri': `ipfs://${root}/a` }
+  expect(await get(`/ipfs/${root}/a`, { host: 'localhost' })).toMatchObject({ status: 301, headers: named })
+  expect(await get('/a', { host: `${root}.ipfs.localhost` })).toMatchObject({ status: 200, headers: named })
+  expect((await get(`/ipfs/${root}/${'!'.repeat(3_000)}`)).headers).not.toHaveProperty('ipfs-uri')
 })
 
 it('lets ?filename choose the type only of a file without a name', async () => {

@@ -49,6 +49,7 @@ it.each([
   'Clear-Site-Data: "cookies"',
   'Alt-Svc: clear',
   'NEL: {}',
+  'Ipfs-Uri: ipfs://other',
   'X-Accel-Redirect: /private',
   'X-Sendfile: /private',
   'Basic-Auth: user:password',

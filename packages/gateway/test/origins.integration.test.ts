@@ -61,7 +61,11 @@ it('lets caches notice a new version of a site', async () => {
     )
   publish('1')
   const { headers } = await get('/a.txt', { host })
-  expect(headers).toMatchObject({ 'cache-control': 'public, no-cache', 'x-ipfs-path': '/ipns/own.example/a.txt' })
+  expect(headers).toMatchObject({
+    'cache-control': 'public, no-cache',
+    'x-ipfs-path': '/ipns/own.example/a.txt',
+    'ipfs-uri': 'ipns://own.example/a.txt',
+  })
   const again = () => get('/a.txt', { host, 'if-none-match': headers.etag })
   expect((await again()).status).toBe(304)
   publish('2')

@@ -12,7 +12,8 @@ const RESERVED: readonly (readonly [names: RegExp, why: string])[] = [
   [
     anyOf(
       'connection keep-alive te trailer transfer-encoding upgrade http2-settings content-length content-range',
-      'accept-ranges age allow content-location date etag last-modified server x-ipfs-* x-stream-* x-chunked-output',
+      'accept-ranges age allow content-location date etag last-modified server',
+      'ipfs-uri x-ipfs-* x-stream-* x-chunked-output',
     ),
     'is set by the gateway',
   ],
