@@ -19,7 +19,7 @@ type Context = RequestContext & {
 type Names = readonly string[]
 
 const INDEX = 'index.html'
-const NOT_FOUND = ['404.html']
+const NOT_FOUND = '404.html'
 const SETTINGS = ['_redirects', '_headers']
 /** What an open page needs to keep running. Images, data and source maps may have been removed for what they show. */
 const ASSET = /\.([cm]?js|css|wasm|woff2?|[ot]tf)$/i
@@ -130,6 +130,20 @@ async function fallback(context: Context, names: Names, status: number): Promise
   return { ...answer, status, isFallback: true }
 }
 
+/** Serves the 404.html of the deepest directory on the requested path that has one. */
+async function errorPage(context: Context, status: number): Promise<Answer | undefined> {
+  const { dag, target, rules } = context
+  const names = await storedNames(dag, target.names)
+  let nearest = [NOT_FOUND]
+  // From the top, so that a long path costs no more lookups than the site has levels.
+  for (let depth = 1; depth <= names.length && (await dag.has(names.slice(0, depth))); depth++) {
+    const page = [...names.slice(0, depth), NOT_FOUND]
+    // A forced rule may hide the page with the rest of its directory.
+    if ((await dag.has(page)) && !rules.ruleFor(page)?.isForced) nearest = page
+  }
+  return fallback(context, nearest, status)
+}
+
 /** Whether a rule says what has become of an asset, unlike a catch-all for pages. */
 const isForAssets = (rule: Rule): boolean =>
   rule.status === 410 || rule.status === 451 || ASSET.test(rule.to.replace(/[?#].*/, ''))
@@ -143,9 +157,7 @@ async function ruleAnswer(context: Context, rule: Rule, hops = 0): Promise<Answe
   if (behind !== undefined) return hops < HOPS_MAX ? ruleAnswer(context, behind, hops + 1) : undefined
   const answer = await fallback(context, destination, status)
   if (answer !== undefined || status === 200) return answer
-  return (
-    (await fallback(context, NOT_FOUND, status)) ?? refusal(status, notFound(context, context.target.names).message)
-  )
+  return (await errorPage(context, status)) ?? refusal(status, notFound(context, context.target.names).message)
 }
 
 async function missingAnswer(context: Context, rule: Rule | undefined): Promise<Answer | undefined> {
@@ -186,8 +198,7 @@ export async function siteAnswer(given: RequestContext, cache: RedirectsCache): 
     (isDagFormat(request.formats[0]) ? await archiveAnswer(context) : undefined) ??
     (await pathAnswer(context, target.names, request.hasFinalSlash)) ??
     missingAnswer(context, rule)
-  const answer =
-    (await (rule?.isForced ? ruleAnswer(context, rule) : unforced())) ?? (await fallback(context, NOT_FOUND, 404))
+  const answer = (await (rule?.isForced ? ruleAnswer(context, rule) : unforced())) ?? (await errorPage(context, 404))
   if (answer === undefined) throw notFound(context, target.names)
   // The next version of a site may change any response, even a permanent redirect.
   const cacheControl = answer.status === 200 ? 'public, no-cache' : 'no-store'

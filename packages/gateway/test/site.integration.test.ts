@@ -74,6 +74,32 @@ it.each([
   expect(await (await start([DOCS])).seen(path)).toBe(expected)
 })
 
+describe('a missing page', () => {
+  const LANGUAGES = {
+    'index.html': 'home',
+    fr: { '404.html': 'perdu', blog: { 'a.html': 'a' }, été: { '404.html': 'fini' } },
+    drafts: { '404.html': 'draft' },
+    _redirects: '/drafts/:page 404!\n/fr/old /nothing 410',
+  }
+
+  it.each([
+    ['/fr/nulle/part', '404 perdu'],
+    ['/fr/', '404 perdu'],
+    ['/fr/blog/a.html/b', '404 perdu'],
+    ['/fr/e%CC%81te%CC%81/a', '404 fini'],
+    ['/fr/old', '410 perdu'],
+    ['/fr/a.js', '404 plain'],
+  ])('at %s gets the nearest 404.html: %s', async (path, expected) => {
+    for (const tree of [LANGUAGES, { ...LANGUAGES, '404.html': 'sorry' }])
+      expect(await (await start([tree])).seen(path)).toBe(expected)
+  })
+
+  it.each(['/de/a', '/drafts/a'])('at %s gets no page of another or a hidden directory', async (path) => {
+    expect(await (await start([LANGUAGES])).seen(path)).toBe('404 plain')
+    expect(await (await start([{ ...LANGUAGES, '404.html': 'sorry' }])).seen(path)).toBe('404 sorry')
+  })
+})
+
 it('the host of a CID has neither clean URLs nor 404.html', async () => {
   const { roots, seen } = await start([DOCS])
   expect(await seen('/guide/v1.2', { host: `${roots[0]}.ipfs.localhost` })).toMatch(/^404 .* does not exist/)

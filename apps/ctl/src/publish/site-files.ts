@@ -116,10 +116,11 @@ function cidWarnings(entries: readonly SiteEntry[]): Pick<SiteFiles, 'siteOnly' 
     paths.filter((path) => files.has(path)).map((path) => `${path} applies only to a site, and not at this URL`)
   const broken = (kind: string, link: Link | undefined) =>
     link ? [`${kind}, such as ${quoted(link.text)} in ${quoted(link.page)}, work on a site, but not at this URL`] : []
+  const errorPages = [...files].filter((path) => posix.basename(path) === '404.html')
   const clean = links.find((link) => isCleanUrl(link, files))
   const absolute = links.find(({ text }) => text.startsWith('/') && !text.startsWith('/ipfs/'))
   return {
-    siteOnly: [...ignored(HEADERS, '404.html'), ...broken('links without .html', clean)],
+    siteOnly: [...ignored(HEADERS, ...errorPages.slice(0, 1)), ...broken('links without .html', clean)],
     hostOnly: [...ignored(REDIRECTS), ...broken('absolute links', absolute)],
   }
 }
