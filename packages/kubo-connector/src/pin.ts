@@ -121,7 +121,9 @@ async function firstFailure(
  * progress, so after `pinTimeoutMs` it is cancelled and `pinAdd` takes over. Blocks fetched so far are kept.
  */
 export async function pinUpdate(call: PinCall, from: CidText, cid: CidText, options: PinCallOptions): Promise<void> {
-  const path = `pin/update?arg=${from}&arg=${cid}&unpin=false&${QUEUED_PROVIDE}`
+  // Without QUEUED_PROVIDE: Kubo queues nothing for an update, so a strategy such as `pinned` would announce the new
+  // root only in its next cycle.
+  const path = `pin/update?arg=${from}&arg=${cid}&unpin=false`
   const slow = new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: call.pinTimeoutMs })
   using deadline = new Deadline(call.clock, call.pinTimeoutMs, { signal: options.signal, expired: () => slow })
   options.onProgress?.({ blocks: undefined, bytes: undefined })

@@ -68,7 +68,7 @@ it('uses pin/update only if the old pin exists', async () => {
     `pin/ls?stream=true&arg=${other}&type=recursive&require-stored=true`,
     `pin/ls?stream=true&names=true&arg=${other}&type=direct`,
     `pin/ls?stream=true&names=true&arg=${cid}&type=recursive`,
-    `pin/update?arg=${cid}&arg=${other}&unpin=false&fast-provide-root=false`,
+    `pin/update?arg=${cid}&arg=${other}&unpin=false`,
   ])
 })
 
