@@ -13,7 +13,11 @@ import { tracingInit, tracingSection } from '../src/tracing/section.ts'
 const SAMPLED = `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`
 
 /** Traces one request, and returns what a collector receives. `URL` in a variable stands for that collector. */
-async function exported(env: Record<string, string>, traceparent?: string) {
+async function exported(
+  env: Record<string, string>,
+  traceparent?: string,
+  { samplingProb = 1, logger = new MemoryLogger() } = {},
+) {
   const received: { path: string | undefined; body: string; key: unknown }[] = []
   const collector = createServer(async (request, response) => {
     received.push({ path: request.url, body: await text(request), key: request.headers['x-key'] })
@@ -29,10 +33,10 @@ async function exported(env: Record<string, string>, traceparent?: string) {
   const config = tracingSection.parse({
     ...tracingInit,
     otlp_endpoint: `${url}/file`,
-    sampling_prob: 1,
+    sampling_prob: samplingProb,
     service_name: 'from-file',
   })
-  const tracing = new OtlpTracing(config, { peer: 'id', peername: 'one', version: '1', logger: new MemoryLogger() })
+  const tracing = new OtlpTracing(config, { peer: 'id', peername: 'one', version: '1', logger })
   tracing.request(traceparent, (end) => end('GET /id', {}))
   await tracing.stop()
   return received
@@ -81,10 +85,17 @@ it('the variables name the service and add attributes', async () => {
   )
 })
 
+it('an endpoint that is no URL is rejected', async () => {
+  const env = { OTEL_EXPORTER_OTLP_ENDPOINT: 'collector:4318' }
+  await expect(exported(env)).rejects.toThrow('OTEL_EXPORTER_OTLP_ENDPOINT')
+})
+
 it.each([
-  { OTEL_EXPORTER_OTLP_ENDPOINT: 'collector:4318' },
-  { OTEL_TRACES_SAMPLER: 'xray' },
-  { OTEL_TRACES_SAMPLER_ARG: '30%', OTEL_TRACES_SAMPLER: 'traceidratio' },
-])('%o is rejected', async (env) => {
-  await expect(exported(env)).rejects.toThrow(Object.keys(env)[0])
+  [{ OTEL_TRACES_SAMPLER: 'jaeger_remote' }, 0, 0],
+  [{ OTEL_TRACES_SAMPLER: 'jaeger_remote' }, 1, 1],
+  [{ OTEL_TRACES_SAMPLER_ARG: '30%', OTEL_TRACES_SAMPLER: 'traceidratio' }, 0, 1],
+])('%o is logged and ignored: with sampling_prob %i, %i traces are sent', async (env, samplingProb, count) => {
+  const logger = new MemoryLogger()
+  expect(await exported(env, undefined, { samplingProb, logger })).toHaveLength(count)
+  expect(logger.lines[0]).toMatchObject({ level: 'warn', text: expect.stringContaining(`${Object.keys(env)[0]} is`) })
 })

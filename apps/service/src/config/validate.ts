@@ -97,7 +97,6 @@ function* observationChecks({ observations: { metrics, tracing } }: ServiceConfi
   // The import is lazy, because it loads OpenTelemetry.
   const variables = () => import('../tracing/standard-variables.ts')
   yield ['observations.tracing', async () => (await variables()).tracesUrl(tracing, env)]
-  yield ['observations.tracing', async () => (await variables()).samplerOf(tracing, env)]
 }
 
 function assertNetworkAddress(address: string): void {

@@ -37,7 +37,7 @@ export class OtlpTracing implements Tracing {
 
   constructor(config: ServiceConfig['observations']['tracing'], { peer, peername, version, logger }: TracedPeer) {
     const url = tracesUrl(config, process.env)
-    const sampler = samplerOf(config, process.env)
+    const sampler = samplerOf(config, process.env, logger)
     const tls = tlsOf(process.env, logger)
     const client = new HttpClient(url, { pool: { keepAlive: true }, tls, connectTimeoutMs: EXPORT_MS })
     const exporter = new OTLPTraceExporter({

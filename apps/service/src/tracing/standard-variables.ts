@@ -20,18 +20,25 @@ export function tracesUrl({ otlp_endpoint }: Config, env: Environment): string {
   throw invalid(`OTEL_EXPORTER_OTLP${whole ? '_TRACES' : ''}_ENDPOINT: expected a URL such as http://127.0.0.1:4318`)
 }
 
-/** The sampler that OpenTelemetry's variables select, or else that of the configuration. Throws CONFIG_INVALID. */
-export function samplerOf({ sampling_prob }: Config, env: Environment): Sampler {
-  const { OTEL_TRACES_SAMPLER: name, OTEL_TRACES_SAMPLER_ARG: argument } = env
-  if (!name) return new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(Math.min(1, sampling_prob)) })
-  const [, followsParent, kind] = SAMPLER.exec(name.toLowerCase()) ?? []
-  if (kind === undefined)
-    throw invalid(
-      `OTEL_TRACES_SAMPLER="${name}": expected always_on, always_off or traceidratio, with or without the prefix parentbased_`,
-    )
-  const ratio = kind === 'traceidratio' ? Number(argument || 1) : Number(kind === 'always_on')
-  if (!(ratio >= 0 && ratio <= 1)) throw invalid(`OTEL_TRACES_SAMPLER_ARG="${argument}": expected a number from 0 to 1`)
-  const root = new TraceIdRatioBasedSampler(ratio)
+/**
+ * The sampler that OpenTelemetry's variables select, or else that of the configuration. As their specification requires,
+ * an invalid value is logged, and counts as unset.
+ */
+export function samplerOf({ sampling_prob }: Config, env: Environment, logger: Logger): Sampler {
+  const { OTEL_TRACES_SAMPLER: name = '', OTEL_TRACES_SAMPLER_ARG: argument = '' } = env
+  const [, followsParent, kind] = SAMPLER.exec(name.trim().toLowerCase()) ?? []
+  if (kind === undefined) {
+    if (name !== '')
+      logger.warn('OTEL_TRACES_SAMPLER is not supported, using sampling_prob', {
+        value: name,
+        expected: 'always_on, always_off or traceidratio, with or without the prefix parentbased_',
+      })
+    return new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(Math.min(1, sampling_prob)) })
+  }
+  const ratio = kind === 'traceidratio' ? Number(argument.trim() || 1) : Number(kind === 'always_on')
+  const isValid = ratio >= 0 && ratio <= 1
+  if (!isValid) logger.warn('OTEL_TRACES_SAMPLER_ARG is not a number from 0 to 1, using 1', { value: argument })
+  const root = new TraceIdRatioBasedSampler(isValid ? ratio : 1)
   return followsParent ? new ParentBasedSampler({ root }) : root
 }
 

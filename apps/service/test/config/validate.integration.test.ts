@@ -56,7 +56,6 @@ it.each<[string, JsonObject, Environment]>([
   ['too long', { 'api.restapi.http_listen_multiaddress': `/unix/FOLDER/${'a'.repeat(110)}` }, {}],
   ['ENOENT', { 'api.restapi.http_listen_multiaddress': '/unix/FOLDER/missing/api' }, {}],
   ['prometheus_endpoint', { 'observations.metrics': { enable_stats: true, prometheus_endpoint: UDP } }, {}],
-  ['OTEL_TRACES_SAMPLER', TRACING, { OTEL_TRACES_SAMPLER: 'xray' }],
   ['OTEL_EXPORTER_OTLP_ENDPOINT', TRACING, { OTEL_EXPORTER_OTLP_ENDPOINT: 'localhost:4318' }],
   ['api.s3: needs raft', { consensus: { crdt: { cluster_name: 'a' } } }, { CLUSTER_S3_HTTPLISTENMULTIADDRESS: OWN }],
   ['api.s3.ssl_cert_file: ENOENT', { 'api.s3': { ssl_cert_file: 'cert.pem', ssl_key_file: 'key.pem' } }, {}],
@@ -100,7 +99,7 @@ it('both accept valid settings, and ignore those of components that do not run',
     'api.ipfsproxy.node_multiaddress': UDP,
     'observations.metrics.prometheus_endpoint': UDP,
   }
-  expect(await failuresOf(sessionWith(changes, { OTEL_TRACES_SAMPLER: 'xray' }))).toEqual([])
+  expect(await failuresOf(sessionWith(changes, { OTEL_EXPORTER_OTLP_ENDPOINT: 'localhost:4318' }))).toEqual([])
 })
 
 it('both accept an IPv4-mapped address for the metrics', async () => {
