@@ -3,9 +3,9 @@ import type { IncomingMessage } from 'node:http'
 import { urlToHttpOptions } from 'node:url'
 import { type AbortOptions, type Clock, errorText } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import { HttpClient } from '@cluster/runtime/http'
+import { HttpClient, retryAfterOf } from '@cluster/runtime/http'
 import type { WebhookEvent } from './events.ts'
-import { DeliveryError, kindOfStatus, retryAfterOf } from './failure.ts'
+import { DeliveryError, kindOfStatus } from './failure.ts'
 import type { Endpoint } from './section.ts'
 
 const TIMEOUT_MS = 15_000

@@ -20,7 +20,14 @@ function fetchWithGaps(gapMs: number, count: number) {
   }
   const get = async (url: string, _accept: string, signal: AbortSignal) => {
     seen.mostOpen = Math.max(seen.mostOpen, ++seen.open)
-    return { status: 200, via: '', body: bodyOf(url, signal), [Symbol.dispose]: () => void seen.open-- }
+    return {
+      status: 200,
+      headers: {},
+      origin: '',
+      via: '',
+      body: bodyOf(url, signal),
+      [Symbol.dispose]: () => void seen.open--,
+    }
   }
   const gateways = new Gateways(
     { blocks: wanted, signal: new AbortController().signal, onBytes() {}, deliver: (cid) => wanted.delete(cid) },

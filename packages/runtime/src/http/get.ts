@@ -1,4 +1,4 @@
-import type { IncomingMessage } from 'node:http'
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import querystring from 'node:querystring'
 import { pipeline, type Readable, type Transform } from 'node:stream'
 import { HttpClient } from './client.ts'
@@ -19,7 +19,9 @@ interface GetOptions {
 
 export interface GetResponse {
   readonly status: number
-  readonly contentType?: string | undefined
+  readonly headers: IncomingHttpHeaders
+  /** Who has responded, after any redirects. */
+  readonly origin: string
   /** See `HttpClient.via`. */
   readonly via: string
   /** The decompressed body. Throws if it is truncated. */
@@ -55,7 +57,8 @@ export async function get(
     if (headers.location === undefined || !REDIRECTS.has(status))
       return {
         status,
-        contentType: headers['content-type'],
+        headers,
+        origin: url.origin,
         via: client.via,
         body: chunksOf(decoded(response)),
         [Symbol.dispose]: close,

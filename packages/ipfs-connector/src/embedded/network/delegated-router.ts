@@ -44,12 +44,13 @@ export class DelegatedRouter implements Router {
   async *ipnsRecords(name: CID, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     using response = await this.#http.get(`${this.#base}/ipns/${name.toString(base36)}`, IPNS_RECORD, signal, this.name)
     // Any other content type means that there is no record.
-    if (response?.contentType?.startsWith(IPNS_RECORD)) yield await buffer(atMost(MAX_IPNS_BYTES, response.body))
+    if (response?.headers['content-type']?.startsWith(IPNS_RECORD))
+      yield await buffer(atMost(MAX_IPNS_BYTES, response.body))
   }
 
   async *#records(path: string, signal: AbortSignal): AsyncGenerator<Provider> {
     using response = await this.#http.get(`${this.#base}/${path}`, `${NDJSON}, application/json`, signal, this.name)
-    if (response !== undefined) yield* parseProviders(response.body, response.contentType)
+    if (response !== undefined) yield* parseProviders(response.body, response.headers['content-type'])
   }
 }
 

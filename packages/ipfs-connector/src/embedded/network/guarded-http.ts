@@ -1,10 +1,15 @@
 import { isIP, type LookupFunction } from 'node:net'
+import type { Clock } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
-import { type GetResponse, get, HttpClient } from '@cluster/runtime/http'
+import { type GetResponse, get, HttpClient, retryAfterOf } from '@cluster/runtime/http'
+import { lru } from '@cluster/runtime/lru'
 import { LRUCache } from 'lru-cache'
 import type { AddressGuard } from './address-guard.ts'
 
 const POOL = { keepAlive: true, maxFreeSockets: 8, timeout: 4_000 }
+/** The statuses that concern the whole server. The `Retry-After` of a 504 is about one block. */
+const OVERLOADED: ReadonlySet<number> = new Set([429, 503])
+const PAUSES_MAX = 1_024
 
 export class HttpStatusError extends Error {
   readonly status: number
@@ -15,29 +20,50 @@ export class HttpStatusError extends Error {
   }
 }
 
-/** HTTP requests to routers and providers. Every host passes the guard, also after a redirect. */
+/**
+ * HTTP requests to routers and providers. Every host passes the guard, also after a redirect. An origin that has sent
+ * `Retry-After` gets no request until then, from any pin.
+ */
 export class GuardedHttp {
   readonly #guard: AddressGuard
   /** The idle connections of an evicted client time out. */
   readonly #clients = new LRUCache<string, HttpClient>({ max: 64, ttl: 60_000 })
+  /** By origin, on the monotonic clock. */
+  readonly #pausedUntil = lru<number>(PAUSES_MAX)
+  readonly #clock: Clock
 
-  constructor(guard: AddressGuard) {
+  constructor(guard: AddressGuard, clock: Clock) {
     this.#guard = guard
+    this.#clock = clock
   }
 
   /** Returns undefined for 404, and throws for other failures. `exempt` is an origin that the operator configured. */
   async get(url: string, accept: string, signal: AbortSignal, exempt?: string): Promise<GetResponse | undefined> {
-    const clientFor = async (next: URL) =>
-      next.origin === exempt ? new HttpClient(exempt) : await unlessAborted(this.#clientFor(next), signal)
+    const clientFor = async (next: URL) => {
+      const leftMs = this.#pauseLeftMs(next.origin)
+      if (leftMs > 0)
+        throw new Error(`it has sent Retry-After, and is not asked for another ${Math.ceil(leftMs / 1_000)}s`)
+      return next.origin === exempt ? new HttpClient(exempt) : await unlessAborted(this.#clientFor(next), signal)
+    }
     const response = await get(url, { accept, signal, clientFor })
     if (response.status === 200) return response
     response[Symbol.dispose]()
     if (response.status === 404) return undefined
+    if (OVERLOADED.has(response.status)) this.#pause(response)
     throw new HttpStatusError(response)
   }
 
   stop(): void {
     for (const client of this.#clients.values()) client.close()
+  }
+
+  #pauseLeftMs(origin: string): number {
+    return Math.max((this.#pausedUntil.get(origin) ?? -Infinity) - this.#clock.monotonic(), 0)
+  }
+
+  #pause({ origin, headers }: GetResponse): void {
+    const ms = retryAfterOf(headers, this.#clock.now())
+    if (ms > this.#pauseLeftMs(origin)) this.#pausedUntil.set(origin, this.#clock.monotonic() + ms)
   }
 
   async #clientFor({ origin, hostname }: URL): Promise<HttpClient> {

@@ -49,7 +49,7 @@ export class Network {
     logs: Pick<RoutersDeps, 'routingLog' | 'logger'>,
   ): Promise<Network> {
     const guard = new AddressGuard(config.allow_private_addresses ?? false)
-    const deps = { exchange, guard, http: new GuardedHttp(guard), clock, ...logs }
+    const deps = { exchange, guard, http: new GuardedHttp(guard, clock), clock, ...logs }
     return new Network(deps, await Routers.start(config, deps))
   }
 
