@@ -531,6 +531,9 @@ export const ERRORS: ErrorTable = {
       // LevelDB reports the text of EACCES, but not its code.
       if (/permission denied/i.test(why))
         return "give the files back to the user that runs the peer, with `sudo chown -R USER DIRECTORY` for the peer's directory, and try again. If they are that user's already, correct their permissions"
+      // LevelDB syncs its directory, and fails where that is not supported.
+      if (/IO error: .*: (Invalid argument|(Operation )?not supported)/i.test(why))
+        return "the peer's databases need a file system that can sync directories, which some network and FUSE file systems cannot: move the directory to a local disk"
       return isRead ? 'correct the owner and permissions of the file, or check its disk, then try again' : undefined
     },
   },

@@ -50,11 +50,14 @@ export async function makeFolder(folder: string, mode = 0o700): Promise<void> {
 
 const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false
 
-/** Fsyncs a file or directory. */
+/** Fsyncs a file or directory. Some network and FUSE file systems cannot sync a directory, which is not a failure. */
 export async function syncPath(path: string): Promise<void> {
   const file = await open(path, 'r')
   try {
     await file.sync()
+  } catch (err) {
+    const isUnsupported = err instanceof Error && 'code' in err && (err.code === 'EINVAL' || err.code === 'ENOTSUP')
+    if (!isUnsupported || !(await file.stat()).isDirectory()) throw err
   } finally {
     await file.close()
   }

@@ -1,7 +1,7 @@
 import * as fs from 'node:fs'
-import { open, readdir, rename, unlink } from 'node:fs/promises'
+import { readdir, rename, unlink } from 'node:fs/promises'
 import { promisify } from 'node:util'
-import { makeFolder, measureDisk } from '@cluster/runtime/files'
+import { makeFolder, measureDisk, syncPath } from '@cluster/runtime/files'
 
 export interface OpenFile {
   /** Fills `into` from `position`. Returns the number of bytes read, which is short only at the end of the file. */
@@ -48,7 +48,6 @@ const flags = { read: 'r', create: 'w+', durable: usesDsync ? O_RDWR | O_DSYNC :
 const write = promisify(fs.write)
 const read = promisify(fs.read)
 const fdatasync = promisify(fs.fdatasync)
-const fsync = promisify(fs.fsync)
 const fstat = promisify(fs.fstat)
 const openFd = promisify(fs.open)
 const closeFd = promisify(fs.close)
@@ -101,12 +100,5 @@ export const nodeFileSystem: FileSystem = {
   rename,
   remove: unlink,
   freeBytes: async (path) => (await measureDisk(path)).free,
-  syncFolder: async (path) => {
-    const folder = await open(path, 'r')
-    try {
-      await fsync(folder.fd)
-    } finally {
-      await folder.close()
-    }
-  },
+  syncFolder: syncPath,
 }
