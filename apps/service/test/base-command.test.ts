@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { main } from '../src/program.ts'
 import { temporaryFolder } from './folder.ts'
 
@@ -20,4 +20,15 @@ it('--config rejects the path of service.json, whether or not the file exists', 
   mkdirSync(odd)
   expect(await main(['--config', odd, 'status'])).toBe(1)
   stderr.mockRestore()
+})
+
+it('status in a directory without a peer names --config, before init would make a second peer', async () => {
+  vi.stubEnv('IPFS_CLUSTER_PATH', temporaryFolder())
+  const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  onTestFinished(() => {
+    stderr.mockRestore()
+    vi.unstubAllEnvs()
+  })
+  expect(await main(['status'])).not.toBe(0)
+  expect(stderr.mock.calls.join()).toMatch(/--config.*init/s)
 })
