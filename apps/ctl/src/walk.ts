@@ -2,13 +2,10 @@
 
 import { type BigIntStats, lstatSync, readdirSync, readlinkSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { decodeFileName, encodeFileName, errorText, isObject } from '@cluster/interface'
+import { decodeFileName, encodeFileName, errorText, isObject, LEVELS_MAX } from '@cluster/interface'
 import { ClientError } from './client-error.ts'
 import { escapeForTerminal } from './format/escape.ts'
 import type { Ignores } from './ignore-rules.ts'
-
-/** The importer refuses an upload with a path of more names. */
-const LEVELS_MAX = 1_000
 
 export interface WalkOptions {
   hidden: boolean

@@ -100,6 +100,13 @@ describe('publishing stored content', () => {
     expect(await ctl('publish --stored shop')).toMatchObject({ code: 0, stderr: expect.stringContaining(warning) })
   })
 
+  it('stops listing at a path that is too deep, which it leaves to the peer to refuse', async () => {
+    const files = { _redirects: '/draft /404.html 404!', [`${'d/'.repeat(1_000)}a`]: '', 'draft.html': 'draft' }
+    const { ctl } = await start('deep', files)
+    // This peer checks nothing, and the draft would be refused if it were listed.
+    expect(await ctl('publish --stored deep')).toMatchObject({ code: 0 })
+  })
+
   it('lets the link expire, and not the pin', async () => {
     const { stored, ctl } = await start('a.txt', { '': 'text' })
     expect((await ctl('publish --stored a.txt --expire-in 1h')).stderr).toMatch(/works until \d/)

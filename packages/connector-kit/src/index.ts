@@ -25,7 +25,7 @@ export {
 export { type BlockKey, cidOfKey, keyOf } from './block-key.ts'
 export { configValue } from './config-value.ts'
 export { hasKnownHash, isDataOf, multihashOf } from './hashes.ts'
-export { isLeaf, linksOf, splitForDecoding } from './links.ts'
+export { INLINE_DEPTH_MAX, isLeaf, linksOf, splitForDecoding } from './links.ts'
 export { type NameSource, resolveName } from './names/resolve.ts'
 export { type BlockGetter, type OrderedWalk, walkInOrder } from './ordered-walk.ts'
 export { type DialOrigin, dialOrigins } from './origins.ts'

@@ -5,6 +5,7 @@ import {
   ClusterError,
   type DagLink,
   encodeFileName,
+  LEVELS_MAX,
 } from '@cluster/interface'
 import { cidFromBytes, cidToBytes } from '@cluster/interface/forms'
 import type { Chunker } from './chunkers.ts'
@@ -15,9 +16,6 @@ import { metadataOf } from './unixfs.ts'
 
 /** While a file is read, progress is reported once per this many bytes. */
 const PROGRESS_STEP = 262_144
-
-/** Maximum directory depth, far above any real upload. Each level costs a block and an output line. */
-const LEVELS_MAX = 1_000
 
 export interface ImportDeps {
   make: NodeMaker

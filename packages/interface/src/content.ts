@@ -1,5 +1,8 @@
 import type { CidText } from './pin.ts'
 
+/** The most names in a path of an upload, or of what is published. The paths of a tree grow with the square of its depth. */
+export const LEVELS_MAX = 1_000
+
 /** A UnixFS file or directory, as listed in a directory or resolved from a path. */
 export interface ContentEntry {
   /** In a recursive listing, the path below the listed directory. Bytes that are not UTF-8 appear as U+FFFD. */

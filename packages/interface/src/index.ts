@@ -149,7 +149,15 @@ export type {
   Readiness,
   SessionHooks,
 } from './consensus.ts'
-export type { ByteRange, CarOptions, ContentDag, ContentEntry, ContentFile, FolderOptions } from './content.ts'
+export {
+  type ByteRange,
+  type CarOptions,
+  type ContentDag,
+  type ContentEntry,
+  type ContentFile,
+  type FolderOptions,
+  LEVELS_MAX,
+} from './content.ts'
 export { cidIn, contentPath, takedownPathInUrl } from './content-path.ts'
 export { distinctReplicas } from './distinct-replicas.ts'
 export { assertNotDiverged, divergedError } from './divergence.ts'

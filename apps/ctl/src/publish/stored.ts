@@ -1,7 +1,7 @@
 /** Finds the stored content that `publish --stored` names. The peer checks it for private files. */
 
 import { posix } from 'node:path'
-import { type CidText, type GatewayInfo, privacyOf } from '@cluster/interface'
+import { type CidText, type ContentEntry, type GatewayInfo, LEVELS_MAX, privacyOf } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
 import { fileNameOf, objectArgument, requireObject } from '../objects.ts'
@@ -30,7 +30,15 @@ export interface StoredContent {
 }
 
 async function describe({ client }: Session, path: string) {
-  const list = (isRecursive: boolean) => Array.fromAsync(client.folder(path, { isRecursive, includesSelf: true }))
+  const list = async (isRecursive: boolean) => {
+    const listed: ContentEntry[] = []
+    for await (const entry of client.folder(path, { isRecursive, includesSelf: true })) {
+      // The peer refuses to publish this, and the rest of its paths could fill the memory.
+      if (entry.name.split('/').length > LEVELS_MAX) break
+      listed.push(entry)
+    }
+    return listed
+  }
   const top = await list(false)
   // Only the rules are compared with all files.
   const [root, ...below] = top.some(({ name }) => name === REDIRECTS) ? await list(true) : top

@@ -1,14 +1,12 @@
 /** Finds what is private in a DAG. It reads the directories, but of the files only their roots and a few suspects. */
 
 import { fileContent, type GetBlock, listingOf, readNode } from '@cluster/exporter'
-import { type CidText, type ContentEntry, decodeLossy, privacyOf } from '@cluster/interface'
+import { type CidText, type ContentEntry, decodeLossy, LEVELS_MAX, privacyOf } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { mayBeBackup } from './backups.ts'
 
 /** A few blocks that link to each other can stand for billions of files. */
 const ENTRIES_MAX = 1_000_000
-/** As for uploads. A CAR file can be deeper, and the length of its paths grows with the square of its depth. */
-const LEVELS_MAX = 1_000
 /** Gateways refuse a cluster's backup under any name. Finding it here would take a read of every file. */
 const BACKUP_NAME = /backup|\.(ndjson|jsonl)$/i
 const WEB_FILE = /\.(html?|css|[cm]?js|map|png|jpe?g|gif|webp|avif|svg|ico|woff2?|pdf|mp[34])$/i

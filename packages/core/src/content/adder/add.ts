@@ -5,6 +5,7 @@ import { parseCid } from '@cluster/interface/forms'
 import { allocateBuffer, releaseBuffer } from '@cluster/runtime/buffers'
 import { DagCheck } from './dag-check.ts'
 import type { AddDeps } from './deps.ts'
+import { DepthCheck } from './depth-check.ts'
 import { type Job, type Root, refuse, type Sink } from './job.ts'
 import { Outputs } from './outputs.ts'
 import { Sharder } from './sharding.ts'
@@ -56,8 +57,10 @@ export async function* addCar(
   if (addOptions.wrap) refuse('cannot wrap a CAR file upload')
   yield* run({ deps, options, addOptions }, openSink, async (sink, job) => {
     using dag = addOptions.noPin ? undefined : new DagCheck()
+    using depth = addOptions.noPin ? undefined : new DepthCheck()
     const put = releasing(async (cid, data) => {
       await dag?.add(cid, data)
+      await depth?.add(cid, data)
       await sink.put(cid, data)
     })
     // A peer takes the last block of a stream for its root. The stream of a shard ends with the shard's root anyway.
@@ -66,9 +69,13 @@ export async function* addCar(
     if (dag?.isSelfContained(root) === false) {
       await job.owner?.assertMayLeaveOut?.(output.cid)
       await sink.flush([output.cid])
+      await depth?.assertShallow(job, root)
       await dag.assertStored(job, root)
       // Shards protect only the blocks that were in the file.
       if (sink instanceof Upload) await sink.complete([output.cid])
+    } else if (depth?.hasManyDirectories) {
+      await sink.flush([output.cid], { isWhole: true })
+      await depth.assertShallow(job, root)
     }
     await sink.emit(output)
     return [{ cid: output.cid }]

@@ -12,7 +12,7 @@ const REMEMBERED_MAX = 4_000_000
 const CONCURRENCY = 16
 
 /** Both versions of a CID name the same node, but the same bytes may have other links under another codec. */
-const idOf = (cid: CID): string => `${cid.code}${keyOf(cid)}`
+export const idOf = (cid: CID): string => `${cid.code}${keyOf(cid)}`
 
 /**
  * Checks that the DAG of a CAR file is complete. A file that has every block that it links to, in any order, passes

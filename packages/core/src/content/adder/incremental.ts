@@ -6,6 +6,7 @@ import { sizeFromRoot } from '@cluster/peer-kit'
 import { refuseUnsupported, run } from './add.ts'
 import { blockReader, DagCheck } from './dag-check.ts'
 import type { AddDeps } from './deps.ts'
+import { DepthCheck } from './depth-check.ts'
 import { type Job, type Root, refuse } from './job.ts'
 import { withKeepAlive } from './keep-alive.ts'
 import { Upload } from './upload.ts'
@@ -42,6 +43,8 @@ export async function* addBlocks(
 async function replay(parts: AsyncIterable<UploadPart>, upload: Upload, job: Job): Promise<readonly Root[]> {
   const { owner } = job
   using dag = new DagCheck()
+  // The client's importer has limited the depth of files.
+  using depth = job.addOptions.format === 'car' ? new DepthCheck() : undefined
   /** Probably the root, so it is released only once another block follows. */
   let last: Extract<UploadPart, { type: 'block' }> | undefined
   let roots: readonly CidText[] | undefined
@@ -59,6 +62,7 @@ async function replay(parts: AsyncIterable<UploadPart>, upload: Upload, job: Job
       const cid = parseCid(part.cid)
       verifyBlock(cid, part.data)
       await dag.add(cid, part.data)
+      await depth?.add(cid, part.data)
       await upload.put(cid, part.data)
       bytes += part.data.length
       last = part
@@ -78,6 +82,7 @@ async function replay(parts: AsyncIterable<UploadPart>, upload: Upload, job: Job
       sized.push(size === undefined ? { cid } : { cid, size })
     }
     owner?.assertFits(sized.reduce((sum, { size = 0 }) => sum + size, 0))
+    if (!isWhole || depth?.hasManyDirectories) for (const cid of all) await depth?.assertShallow(job, parseCid(cid))
     if (!isWhole) await upload.complete(all)
     await upload.replaceFailed(all)
     return sized.map((root) => ({ ...root, isDeclared: true }))

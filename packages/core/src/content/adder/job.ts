@@ -24,8 +24,8 @@ export interface Sink {
   /** The caller may release `data` once this has resolved. */
   put(cid: CID, data: Uint8Array): Promise<void>
   emit(output: Imported): Promise<void>
-  /** Stores the blocks so far, of DAGs that may lack others. */
-  flush(roots: readonly CidText[]): Promise<void>
+  /** Stores the blocks so far, of DAGs that may lack others unless `isWhole` is set. */
+  flush(roots: readonly CidText[], options?: { isWhole?: boolean }): Promise<void>
   /** Stores the remaining blocks, and pins the roots. Resolves when the add can be acknowledged. */
   commit(roots: readonly Root[]): Promise<void>
   /** Releases what a failed add has stored. Never throws. */
