@@ -21,7 +21,10 @@ const UNSAFE: Verdict = {
 describe('peers check', () => {
   const checking = async (answer: () => Omit<PeerCheck, 'peer'>) => {
     const { api, host } = await startCluster()
-    Object.assign(api, { peerCheck: async (peer: string) => ({ peer, ...answer() }) })
+    Object.assign(api, {
+      peerCheck: async (peer: string) => ({ peer, ...answer() }),
+      peersCheck: async (peers: string[]) => ({ peers, ...answer(), stop: UNSAFE }),
+    })
     return (...args: string[]) => runProgram(['-l', host, 'peers', 'check', ...args])
   }
 
@@ -51,10 +54,16 @@ describe('peers check', () => {
     })
     expect((await check(OTHER)).code).toBe(2)
     expect((await check()).code).toBe(1)
+  })
+
+  it('asks about several peers in one request, and about a repeated one as about one', async () => {
+    const check = await checking(() => ({ stop: SAFE, wipe: SAFE }))
     expect(await check(OTHER, FAKE_PEER_ID)).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining('one peer at a time'),
+      code: 4,
+      stdout: expect.stringContaining(`${OTHER}, ${FAKE_PEER_ID} together:\n  > Safe to stop: NO`),
     })
+    expect(JSON.parse((await check('--enc', 'json', OTHER, FAKE_PEER_ID)).stdout).peers).toEqual([OTHER, FAKE_PEER_ID])
+    expect((await check(OTHER, OTHER)).code).toBe(0)
   })
 })
 

@@ -69,6 +69,7 @@ export type {
   PeerDrain,
   PeerRemoval,
   PeerShare,
+  PeersCheck,
   Rebalance,
   RepoGc,
   Stall,

@@ -51,6 +51,17 @@ it.each(PEER_ROUTES)('$method $path takes a name or a prefix, and refuses an amb
   expect([...seen]).toEqual([GARAGE, OTHER, FAKE_PEER_ID])
 })
 
+it('checks all peers of a list, also by name or in repeated parameters, and refuses an incomplete list', async () => {
+  const verdict = { isSafe: true, reasons: [], pins: { count: 0, examples: [] } }
+  const { send } = await setUp(KNOWN, {
+    peersCheck: async (peers: string[]) => ({ peers, stop: verdict, wipe: verdict }),
+  })
+  for (const query of ['peers=garage,11', `peers=garage&peers=${OTHER}`])
+    expect(JSON.parse((await send('GET', `/peers/check?${query}`)).text).peers).toEqual([GARAGE, OTHER])
+  for (const query of ['', 'peers=', 'peers=garage,', 'peers=garage,shed', 'peers=garage&other=11'])
+    expect((await send('GET', `/peers/check?${query}`)).status).toBe(400)
+})
+
 it('refuses to remove the successor of a removed peer by their name', async () => {
   const { send } = await setUp([...KNOWN, { id: FAKE_PEER_ID, peername: 'garage', isRemoved: true }])
   expect((await send('DELETE', '/peers/garage')).text).toContain('may mean several peers')

@@ -3,6 +3,7 @@ import {
   type GlobalPinInfo,
   isUnderReplicated,
   type PeerCheck,
+  type PeersCheck,
   type Verdict,
 } from '@cluster/interface'
 import { countOf, humanBytes } from './human.ts'
@@ -58,5 +59,9 @@ const verdictLines = (question: string, { isSafe, reasons, pins }: Verdict): rea
   ...exampleLines(pins),
 ]
 
-export const peerCheckText = ({ peer, stop, wipe }: PeerCheck): string =>
-  [`${peer}:`, ...verdictLines('Safe to stop', stop), ...verdictLines('Safe to wipe', wipe)].join('\n')
+export const peerCheckText = (check: PeerCheck | PeersCheck): string =>
+  [
+    'peer' in check ? `${check.peer}:` : `${check.peers.join(', ')} together:`,
+    ...verdictLines('Safe to stop', check.stop),
+    ...verdictLines('Safe to wipe', check.wipe),
+  ].join('\n')

@@ -124,10 +124,9 @@ export function restartFinding(
   // A voter that runs another cluster answers, but is down for raft.
   const isUp = (voter: PeerId) =>
     !quorum?.down.includes(voter) && peers.some(({ id, error }) => id === voter && error === '')
-  const obstacle = quorumObstacle(
-    { voters, isUp, reaches: (from, to) => links.get(from)?.includes(to) !== false },
+  const obstacle = quorumObstacle({ voters, isUp, reaches: (from, to) => links.get(from)?.includes(to) !== false }, [
     self,
-  )
+  ])
   // There is no better moment to wait for.
   if (obstacle === undefined && quorum?.neededRelays?.includes(self))
     return warn(

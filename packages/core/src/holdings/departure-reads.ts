@@ -128,4 +128,5 @@ export class DepartureReads {
   }
 }
 
-const keyOf = ({ without, needsOne = false }: RoundOptions): string => `${without} ${needsOne}`
+const keyOf = ({ without, dropping = [], needsOne = false }: RoundOptions): string =>
+  `${without} ${dropping} ${needsOne}`

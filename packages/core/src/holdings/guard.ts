@@ -50,7 +50,7 @@ export interface CoverOptions {
    * replica.
    */
   readonly without?: PeerId
-  /** Peers that have already lost their allocation and are about to unpin. */
+  /** Further peers whose replicas go: they have lost their allocation and are about to unpin, or leave with `without`. */
   readonly dropping?: readonly PeerId[]
   /** Lowers the required number of replicas to the number of peers that stay in the cluster, but not below one. */
   readonly isLenient?: boolean
@@ -199,7 +199,9 @@ export class ReplicaGuard {
   }
 
   #witnesses(pin: Pin, { without, dropping = [] }: CoverOptions): readonly PeerId[] {
-    return this.guarantors(pin, without).filter((peer) => dropping.every((other) => this.standsIn(peer, other)))
+    return this.guarantors(pin, without).filter((peer) =>
+      dropping.every((other) => peer !== other && this.standsIn(peer, other)),
+    )
   }
 
   #needed({ replicationFactorMin: min }: Pin, { without, isLenient = false, needsOne }: CoverOptions): number {

@@ -21,8 +21,8 @@ export interface KeptContent {
   readonly orphans: BlockedPins
   /** The number of pins whose other copies have not been read yet. */
   readonly reading: number
-  /** Why the peer may have further orphans. */
-  readonly doubt: string | undefined
+  /** Why each of these peers may have further orphans. */
+  readonly doubts: ReadonlyMap<PeerId, string>
 }
 
 interface KeptOptions extends AbortOptions {
@@ -32,35 +32,41 @@ interface KeptOptions extends AbortOptions {
   readonly scanTimeoutMs?: number
 }
 
-/** Finds the content that `peer` may keep, and that no other peer that stays has. */
+/** Finds the content that the departing `peers` may keep, and that no other peer that stays has. */
 export async function keptOnlyBy(
   deps: PlacementDeps,
-  peer: PeerId,
+  peers: readonly [PeerId, ...PeerId[]],
   { reads = false, scanTimeoutMs = PEER_TIMEOUT_MS, ...options }: KeptOptions,
 ): Promise<KeptContent> {
-  const { cids, doubt } = await orphansOf(deps, peer, scanTimeoutMs, options)
+  const scans = await Promise.all(
+    peers.map(async (peer) => ({ peer, ...(await orphansOf(deps, peer, scanTimeoutMs, options)) })),
+  )
+  const cids = new Set(scans.flatMap((scan) => scan.cids))
+  const doubts = new Map(scans.flatMap(({ peer, doubt }) => (doubt === undefined ? [] : [[peer, doubt]])))
   const [forUndo, orphans] = [new PinTally(), new PinTally()]
   const onFailed = (pin: Pin) => {
     const period = deps.history.gracePeriods.getPinned(pin.cid)
     if (period !== undefined) {
       const until = period.until === 0 ? '' : ` until ${new Date(period.until).toISOString()}`
       forUndo.add(pin, `kept for the undo of ${period.operations.join(', ')}${until}`)
-    } else if (cids.includes(pin.cid)) orphans.add(pin, 'an orphan: it may have been lost from the pinset')
+    } else if (cids.has(pin.cid)) orphans.add(pin, 'an orphan: it may have been lost from the pinset')
   }
   async function* withOtherCopies(): AsyncGenerator<readonly ObservedPin[]> {
-    for await (const pins of keptBy(deps, peer, cids, options)) {
+    for await (const pins of keptBy(deps, peers, [...cids], options)) {
       for (const pin of pins) if (pin.allocations.length === 0) onFailed(pin)
       yield pins
         .filter(({ allocations }) => allocations.length > 0)
         .map((pin) => ({ pin, replicas: new Map(pin.allocations.map((holder) => [holder, 'pinned'])) }))
     }
   }
+  const [without, ...dropping] = peers
   let reading = 0
   if (reads)
-    reading = (await deps.holdings.keptContentReads.round(withOtherCopies(), { ...options, without: peer, onFailed }))
-      .left
+    reading = (
+      await deps.holdings.keptContentReads.round(withOtherCopies(), { ...options, without, dropping, onFailed })
+    ).left
   else for await (const _ of withOtherCopies());
-  return { forUndo: forUndo.result, orphans: orphans.result, reading, doubt }
+  return { forUndo: forUndo.result, orphans: orphans.result, reading, doubts }
 }
 
 async function orphansOf(
@@ -80,15 +86,20 @@ async function orphansOf(
   }
 }
 
-/** Yields what `peer` may keep, as pins that are allocated to the other peers that have them. */
+/** Yields what `peers` may keep, as pins that are allocated to the other peers that have them. */
 async function* keptBy(
   deps: PlacementDeps,
-  peer: PeerId,
+  peers: readonly PeerId[],
   orphans: readonly CidText[],
   options: AbortOptions,
 ): AsyncGenerator<readonly Pin[]> {
   const { history, holdings } = deps
-  const others = holdings.guard.staying(peer).filter((other) => !holdings.guard.sharesNode(other, peer))
+  const { guard } = holdings
+  const others = guard
+    .staying()
+    .filter((other) =>
+      peers.every((peer) => other !== peer && guard.standsIn(other, peer) && !guard.sharesNode(other, peer)),
+    )
   const inquiry = holdings.ask(options)
   const has = ({ maxDepth }: Pin, answer: string | undefined) =>
     answer === 'pin' || (answer === 'root' && maxDepth === 0)
@@ -102,8 +113,9 @@ async function* keptBy(
     const pins = chunk.flatMap(([cid, { type, maxDepth }]) =>
       type === PinType.meta ? [] : { ...pinOf(cid), maxDepth },
     )
-    const answers = (await inquiry.stored(pins, [peer])).map((each) => each.get(peer))
-    yield await located(pins.filter((pin, i) => answers[i] === 'silent' || has(pin, answers[i])))
+    const answers = await inquiry.stored(pins, peers)
+    const mayKeep = (pin: Pin, answer: string | undefined) => answer === 'silent' || has(pin, answer)
+    yield await located(pins.filter((pin, i) => peers.some((peer) => mayKeep(pin, answers[i]?.get(peer)))))
   }
   const rest = orphans.filter((cid) => history.gracePeriods.getPinned(cid) === undefined)
   yield await located(rest.map((cid) => pinOf(cid)))

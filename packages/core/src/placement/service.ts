@@ -6,6 +6,7 @@ import type {
   PeerDrain,
   PeerId,
   PeerRemoval,
+  PeersCheck,
   Pin,
   Rebalance,
 } from '@cluster/interface'
@@ -31,7 +32,7 @@ import { retire } from './moves/dead-peer.ts'
 import { type DrainOptions, drainPeer } from './moves/drain.ts'
 import { type RebalanceOptions, rebalance } from './moves/rebalance.ts'
 import { leaveOrStay, removePeer } from './moves/removal.ts'
-import { checkPeer } from './peer-check.ts'
+import { checkPeers } from './peer-check.ts'
 import { Reconciler } from './reconciler/reconciler.ts'
 import { Sizer } from './reconciler/sizer.ts'
 import { evictLostPeers } from './recover.ts'
@@ -131,8 +132,13 @@ export class Placement {
     return evictLostPeers(this.#deps, options)
   }
 
-  peerCheck(peer: PeerId, options?: AbortOptions): Promise<PeerCheck> {
-    return checkPeer(this.#deps, peer, options)
+  async peerCheck(peer: PeerId, options?: AbortOptions): Promise<PeerCheck> {
+    const { peers: _, ...verdicts } = await checkPeers(this.#deps, [peer], options)
+    return { peer, ...verdicts }
+  }
+
+  peersCheck(peers: readonly PeerId[], options?: AbortOptions): Promise<PeersCheck> {
+    return checkPeers(this.#deps, peers, options)
   }
 
   async *peerDrain(peer: PeerId, options: DrainOptions = {}): AsyncIterable<readonly PeerDrain[]> {
@@ -163,7 +169,7 @@ export class Placement {
     const { peerSet, policy } = this.#deps
     const isMember = peerSet.storagePeers().includes(peer) || policy.sync.offlinePeers?.().includes(peer)
     const kept = isMember
-      ? await keptOnlyBy(this.#deps, peer, { ...options, scanTimeoutMs: WARNING_TIMEOUT_MS })
+      ? await keptOnlyBy(this.#deps, [peer], { ...options, scanTimeoutMs: WARNING_TIMEOUT_MS })
       : undefined
     const examples = kept ? [...kept.forUndo.examples, ...kept.orphans.examples] : []
     const keptForUndo = kept && { count: kept.forUndo.count + kept.orphans.count, examples }

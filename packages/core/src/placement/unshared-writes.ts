@@ -35,12 +35,13 @@ export async function publishMoves(deps: PlacementDeps, options: AbortOptions): 
 
 /**
  * Makes `peer` publish its writes, and waits until another peer has them: this one, unless it is `peer` itself. Returns
- * the reason if that fails.
+ * the reason if that fails. The peers in `departing` do not count as another peer.
  */
 export async function shareWrites(
   deps: PlacementDeps,
   peer: PeerId,
   options: AbortOptions,
+  departing: readonly PeerId[] = [peer],
 ): Promise<string | undefined> {
   const { self, policy, remote, clock } = deps
   if (!policy.mayHaveUnsharedWrites(peer)) return undefined
@@ -50,7 +51,7 @@ export async function shareWrites(
     const sealing = peer === self ? sealBatch(deps, to) : unlessAborted(remote.sealBatch(peer, to), to.signal)
     const version = await sealing
     if (version === 'unsupported') return undefined
-    while (!(await (peer === self ? isFetched(deps, to) : policy.sync.includes(version))))
+    while (!(await (peer === self ? isFetched(deps, departing, to) : policy.sync.includes(version))))
       await pause(clock, POLL_MS, to.signal)
     await deps.policy.catchUp(to)
     return undefined
@@ -60,10 +61,14 @@ export async function shareWrites(
   }
 }
 
-/** Whether another trusted peer has this peer's published writes, or else none is known. */
-async function isFetched({ self, holdings, policy }: PlacementDeps, options: AbortOptions): Promise<boolean> {
+/** Whether a trusted peer that stays has this peer's published writes, or else none is known. */
+async function isFetched(
+  { holdings, policy }: PlacementDeps,
+  departing: readonly PeerId[],
+  options: AbortOptions,
+): Promise<boolean> {
   // A peer confirms replicas only once it has the caller's version of the pinset.
   using survey = await holdings.survey(options)
-  const others = [...survey.reports.values()].filter(({ peer, isReliedOn }) => peer !== self && isReliedOn)
+  const others = [...survey.reports.values()].filter(({ peer, isReliedOn }) => !departing.includes(peer) && isReliedOn)
   return others.some(({ confirms }) => confirms) || others.length + (policy.sync.offlinePeers?.().length ?? 0) === 0
 }

@@ -84,6 +84,14 @@ export class RestRequest implements Caller {
     this.#query = copyOf(this.query).set(parameter, parsePeer(`parameter ${parameter} invalid`, text, this.knownPeers))
   }
 
+  /** Like `resolvePeerIn`, for a list. */
+  resolvePeersIn(parameter: string): void {
+    const texts = this.query.get(parameter)?.split(',')
+    if (texts === undefined) return
+    const peers = texts.map((text) => parsePeer(`parameter ${parameter} invalid`, text, this.knownPeers))
+    this.#query = copyOf(this.query).set(parameter, peers.join())
+  }
+
   /** Sets a response header. The header is also sent if the request fails. */
   setHeader(name: string, value: string): void {
     this.#reply?.header(name, value)

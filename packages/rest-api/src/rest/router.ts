@@ -114,6 +114,7 @@ const withFilters = (route: Route, respond: Responder): Responder => {
   return async (request, reply) => {
     await request.checkFilters(parameters)
     request.resolvePeerIn('holder')
+    request.resolvePeersIn('peers')
     return respond(request, reply)
   }
 }

@@ -280,6 +280,7 @@ export const TABLE: Readonly<Record<string, readonly Row[]>> = {
   'peers:check': [
     { line: 'peers check $ABSENT', prints: 'Safe to stop: yes' },
     { line: 'peers check $OTHER', verdict: 4, prints: 'Safe to stop: NO' },
+    { line: 'peers check $ABSENT $OTHER', verdict: 4, prints: ['together', 'Safe to stop: NO'] },
   ],
   'peers:invite': [
     { line: 'peers invite --uses 7', prints: '--join', effect: { line: 'peers invite --list', prints: '0 of 7' } },

@@ -65,11 +65,11 @@ export class Connectivity {
    * Whether the link between two peers needs a relay, and no other relay could take over if `stopped` went down. A link
    * that a probe has found `indirect` counts as lost until the pings show it, and with it the relays that could take over.
    */
-  losesLink(stopped: PeerId, link: Link, indirect: readonly Link[] = []): boolean {
+  losesLink(stopped: readonly PeerId[], link: Link, indirect: readonly Link[] = []): boolean {
     if (!this.#isRelayed(...link)) return indirect.some((ends) => ends.every((end) => link.includes(end)))
     const takesOver = (relay: PeerId) =>
       this.#canRelay(relay, link) && !link.some((end) => this.reportOf(end)?.unreachable?.includes(relay))
-    return !this.#live().some((relay) => relay !== stopped && takesOver(relay))
+    return !this.#live().some((relay) => !stopped.includes(relay) && takesOver(relay))
   }
 
   /**
@@ -82,7 +82,7 @@ export class Connectivity {
     const broken = new Set(this.brokenLinks().map((link) => link.join()))
     const isLost = (link: Link) =>
       broken.has(link.toSorted().join()) ||
-      ((isRelay || !this.#isRelayed(...link)) && this.losesLink(peer, link, indirect))
+      ((isRelay || !this.#isRelayed(...link)) && this.losesLink([peer], link, indirect))
     return this.#needsLinks(peer, voters, isLost)
   }
 
@@ -158,11 +158,11 @@ export class Connectivity {
     const [first] = relays
     if (first === undefined) return quorum
     const neededRelays = relays.filter((relay) =>
-      this.#needsLinks(relay, voters, (link) => this.losesLink(relay, link)),
+      this.#needsLinks(relay, voters, (link) => this.losesLink([relay], link)),
     )
     if (neededRelays.length > 0) return { ...quorum, failureTolerance: 0, neededRelays }
     const isUp = (voter: PeerId) => !down.includes(voter) && !relays.includes(voter)
-    const needsAny = quorumObstacle({ voters, isUp, reaches: (from, to) => !this.#isRelayed(from, to) }, first)
+    const needsAny = quorumObstacle({ voters, isUp, reaches: (from, to) => !this.#isRelayed(from, to) }, [first])
     return needsAny ? { ...quorum, failureTolerance: Math.min(failureTolerance, relays.length - 1) } : quorum
   }
 
@@ -184,7 +184,7 @@ export class Connectivity {
     const live = this.#live()
     return [(voter: PeerId) => live.includes(voter), () => true].some((isUp) => {
       const hasQuorum = (reaches: (from: PeerId, to: PeerId) => boolean) =>
-        quorumObstacle({ voters, isUp, reaches }, relay) === undefined
+        quorumObstacle({ voters, isUp, reaches }, [relay]) === undefined
       return hasQuorum(() => true) && !hasQuorum((from, to) => !isLost([from, to]))
     })
   }

@@ -7,14 +7,14 @@ export interface VoterView {
   reaches(from: PeerId, to: PeerId): boolean
 }
 
-/** Explains why the other voters could not elect a leader if `peer` stopped. Returns undefined if they could. */
+/** Explains why the other voters could not elect a leader if the `stopped` peers were down. Returns undefined if they could. */
 export function quorumObstacle(
   { voters, isUp, reaches }: VoterView,
-  peer: PeerId,
+  stopped: readonly PeerId[],
   noun = 'voters',
 ): string | undefined {
   const isQuorum = (peers: readonly PeerId[]) => 2 * peers.length > voters.length
-  const others = voters.filter((voter) => voter !== peer)
+  const others = voters.filter((voter) => !stopped.includes(voter))
   const up = others.filter(isUp)
   const text = `${up.length} of ${voters.length} ${noun} would be up`
   if (!isQuorum(up)) {

@@ -199,7 +199,7 @@ async function assess(deps: PlacementDeps, peer: PeerId, options: DepartureOptio
   using survey = await deps.holdings.survey(options)
   const { reports } = survey
   const departure = await assessDeparture(deps, survey, peer, options)
-  const indirect = options.readsAll ? await probeOtherVoters(deps, survey, peer, options) : []
+  const indirect = options.readsAll ? await probeOtherVoters(deps, survey, [peer], options) : []
   const refusal = removalRefusal(deps, survey, peer, indirect)
   const noQuorum = refusal && { cause: refusal.message, fix: QUORUM_FIX }
   const obstacle = noQuorum ?? leaverFault(deps, reports, peer) ?? departure.obstacle

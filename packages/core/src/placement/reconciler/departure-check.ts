@@ -30,10 +30,13 @@ export async function verifiedSurvey(deps: MoveDeps, options: AbortOptions): Pro
  * skipped: `assessDeparture` counts those.
  */
 export async function readRemaining({ holdings }: MoveDeps, survey: Survey, options: RoundOptions) {
+  const gone = [options.without, ...(options.dropping ?? [])]
   async function* covered() {
     for await (const chunk of survey.all())
       yield chunk.filter(
-        (each) => isOnDisk(holdings.guard, each, options.without) && isCovered(holdings.guard.observed(each, options)),
+        (each) =>
+          gone.some((peer) => isOnDisk(holdings.guard, each, peer)) &&
+          isCovered(holdings.guard.observed(each, options)),
       )
   }
   return holdings.departureReads.round(covered(), options)
@@ -48,7 +51,7 @@ export async function readAnyRemaining(deps: MoveDeps, survey: Survey, peer: Pee
   const how = { ...options, without: peer, needsOne: true }
   const fallbackOf = (observed: ObservedPin): readonly ObservedPin[] => {
     if (!isOnDisk(guard, observed, peer) || isCovered(guard.observed(observed, how))) return []
-    const allocations = remainingHolders(deps, observed, peer)
+    const allocations = remainingHolders(deps, observed, [peer])
     // A Go peer cannot be made to read, so its list is believed.
     if (allocations.length === 0 || allocations.some((holder) => survey.reports.get(holder)?.kind === 'go')) return []
     return [

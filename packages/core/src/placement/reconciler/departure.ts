@@ -7,7 +7,7 @@ import {
   type PeerId,
   type Stall,
 } from '@cluster/interface'
-import { isCovered, type ReplicaGuard } from '../../holdings/guard.ts'
+import { type Cover, isCovered, type ReplicaGuard } from '../../holdings/guard.ts'
 import { isConfirmed, mayHold, type ObservedPin } from '../../holdings/observed.ts'
 import type { Survey } from '../../holdings/survey.ts'
 import type { MoveDeps } from '../deps.ts'
@@ -100,13 +100,13 @@ export async function assessDeparture(
     const cover = guard.observed(observed, { without: peer, isLenient })
     const isShort = others < cover.needed && (isListed || !isCovered(cover))
     if (isShort) short.add(pin, `not enough peers: it needs ${cover.needed}, and ${others} would be left`)
-    const whyLast = holds ? whyLastReplica(deps, observed, peer) : undefined
+    const whyLast = holds ? whyLastReplica(deps, observed, [peer]) : undefined
     if (whyLast !== undefined) last.add(pin, whyLast)
     const plan = planner.draft(observed)
     const isAwaited = holds && !(isShort && skipsShort)
     countMove(observed, plan, isAwaited)
     if (!isAwaited || isCovered(cover)) return
-    uncovered.add(pin, `other peers have confirmed ${cover.held} of ${cover.needed} replicas`)
+    uncovered.add(pin, whyUncovered(cover))
     if (waiting.length < EXAMINED_MAX) waiting.push(pin.cid)
     const found = obstaclesOf(deps, survey, observed, { peer, plan, needed: cover.needed })
     if (found !== undefined) stuck.add(pin, found.cause)
@@ -132,16 +132,19 @@ export async function assessDeparture(
   }
 }
 
-/** If the departing peer's replica may be the last one, returns the reason. */
-function whyLastReplica(deps: MoveDeps, observed: ObservedPin, peer: PeerId): string | undefined {
-  if (remainingHolders(deps, observed, peer).length > 0) return undefined
-  return `no other peer ${otherHolders(deps, observed, peer).length > 0 ? 'that stays ' : ''}has a confirmed replica`
+export const whyUncovered = ({ held, needed }: Cover): string =>
+  `other peers have confirmed ${held} of ${needed} replicas`
+
+/** If the last replica may be on the departing `peers`, returns the reason. */
+export function whyLastReplica(deps: MoveDeps, observed: ObservedPin, peers: readonly PeerId[]): string | undefined {
+  if (remainingHolders(deps, observed, peers).length > 0) return undefined
+  return `no other peer ${otherHolders(deps, observed, peers).length > 0 ? 'that stays ' : ''}has a confirmed replica`
 }
 
 /** The other holders that stay members, even if they are draining or no longer allocated. */
-export const remainingHolders = (deps: MoveDeps, observed: ObservedPin, peer: PeerId): readonly PeerId[] =>
+export const remainingHolders = (deps: MoveDeps, observed: ObservedPin, peers: readonly PeerId[]): readonly PeerId[] =>
   // A peer may have left since it reported its replicas.
-  otherHolders(deps, observed, peer).filter(
+  otherHolders(deps, observed, peers).filter(
     (other) => !deps.adminStates.has('leave', other) && deps.peerSet.storagePeers().includes(other),
   )
 
@@ -178,9 +181,14 @@ export function isOnDisk(guard: ReplicaGuard, observed: ObservedPin, peer: PeerI
   return state === 'unknown' && !isAllocatedTo(observed.pin, peer) ? mayRetain(guard, observed, peer) : mayHold(state)
 }
 
-const otherHolders = ({ holdings: { guard } }: MoveDeps, { replicas }: ObservedPin, peer: PeerId): readonly PeerId[] =>
+const otherHolders = (
+  { holdings: { guard } }: MoveDeps,
+  { replicas }: ObservedPin,
+  peers: readonly PeerId[],
+): readonly PeerId[] =>
   [...replicas].flatMap(([other, state]) =>
-    other !== peer && isConfirmed(state) && !guard.sharesNode(other, peer) && guard.standsIn(other, peer)
+    isConfirmed(state) &&
+    peers.every((peer) => other !== peer && !guard.sharesNode(other, peer) && guard.standsIn(other, peer))
       ? [other]
       : [],
   )

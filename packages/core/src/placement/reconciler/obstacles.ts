@@ -61,16 +61,16 @@ export function obstacleOf(
   return allOf([{ cause: 'no peer has a confirmed replica', fix: NO_SOURCE }, ...obstacles])
 }
 
-/** Probes the links among the other voters, which may depend on `peer` for as long as it is up. */
+/** Probes the links among the other voters, which may depend on the `stopping` peers for as long as those are up. */
 export async function probeOtherVoters(
   { peerSet, peers }: Pick<PlacementDeps, 'peerSet' | 'peers'>,
   { reports }: Survey,
-  peer: PeerId,
+  stopping: readonly PeerId[],
   options: AbortOptions,
 ): Promise<readonly Link[]> {
   const isUp = (member: PeerId) => reports.get(member)?.isReachable === true
-  const others = peerSet.voters().filter((voter) => voter !== peer && isUp(voter))
-  return isUp(peer) ? peers.indirectLinks(others, options) : []
+  const others = peerSet.voters().filter((voter) => !stopping.includes(voter) && isUp(voter))
+  return stopping.some(isUp) ? peers.indirectLinks(others, options) : []
 }
 
 /**

@@ -30,12 +30,14 @@ export const mayRetain = (guard: ReplicaGuard, observed: ObservedPin, peer: Peer
 export class UnreportedContent {
   readonly #deps: MoveDeps
   readonly #report: Report | undefined
+  readonly #dropping: readonly PeerId[]
   #budget: number
 
-  /** `max` limits the number of pins whose blocks the departing peer is asked to read. */
-  constructor(deps: MoveDeps, report: Report | undefined, max: number) {
+  /** `max` limits the number of pins whose blocks the departing peer is asked to read. `dropping` depart with it. */
+  constructor(deps: MoveDeps, report: Report | undefined, max: number, dropping: readonly PeerId[] = []) {
     this.#deps = deps
     this.#report = report
+    this.#dropping = dropping
     this.#budget = max
   }
 
@@ -69,7 +71,7 @@ export class UnreportedContent {
   async #mayStore({ peer }: Report, observed: ObservedPin, options: AbortOptions): Promise<boolean> {
     const { pin } = observed
     const deps = this.#deps
-    const ofRoot = { ...options, without: peer, isRootOnly: true, isLenient: true }
+    const ofRoot = { ...options, without: peer, dropping: this.#dropping, isRootOnly: true, isLenient: true }
     const isRootNeeded = deps.needs.needsRoot(pin) && !isCovered(await deps.holdings.guard.confirm(pin, ofRoot))
     const needsAll = !isAwaited(observed, peer) && !isRootNeeded
     const call = (to: AbortOptions) => deps.holdings.probe.stores(peer, pin.cid, needsAll ? 'whole' : 'root', to)

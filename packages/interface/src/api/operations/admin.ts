@@ -112,6 +112,16 @@ const peerCheck = s.named('PeerCheck', () =>
 )
 export interface PeerCheck extends s.Infer<typeof peerCheck> {}
 
+const peersCheck = s.named('PeersCheck', () =>
+  s.struct({
+    peers: s.list(s.peerId),
+    stop: s.doc(verdict, 'as in PeerCheck, if all these peers are down at the same time'),
+    wipe: s.doc(verdict, 'as in PeerCheck, if all their disks are wiped'),
+    reading,
+  }),
+)
+export interface PeersCheck extends s.Infer<typeof peersCheck> {}
+
 const peerShare = s.struct({
   peer: s.peerId,
   pins: s.doc(s.count, 'pins allocated to the peer, excluding those replicated on all peers'),
@@ -202,6 +212,7 @@ const FORCE = option.boolean(
   'isForced',
   'proceed even if too few peers would remain for some pins. With this option, a peer is also removed without waiting until other peers hold its pins',
 )
+const PEERS = option.list('peers', 'peers', 'the IDs, names or ID prefixes of the peers; required')
 const FORCE_GC = option.boolean('force', 'isForced', 'also delete the blocks of pins that have no confirmed replica')
 /** The client passes the duration as text, and the server reads milliseconds. */
 const FOR: Option<'duration', string, number> = {
@@ -245,6 +256,14 @@ export const ADMIN_OPERATIONS = {
     'admin',
     'Check whether it is safe to stop a peer or wipe its disk, with reasons. Changes nothing.',
     one(peerCheck),
+  ),
+  /** A route of its own, since release 1.3.0 would ignore further peers in `peerCheck`, and call them safe. */
+  peersCheck: operation(
+    'GET /peers/check',
+    'admin',
+    'Check whether it is safe to stop several peers at the same time, or to wipe all their disks. Changes nothing.',
+    one(peersCheck),
+    { query: [argument(PEERS)], isStrict: true },
   ),
   /** That may take hours. Cancelling the call ends the wait, but not the removal. */
   peerRemove: operation(
