@@ -1,4 +1,5 @@
 import type { ClusterOverview, PeerOverview, ReplicaHealth } from '@cluster/interface'
+import { FAKE_PEER_ID } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
@@ -36,6 +37,37 @@ it('exits with 0 for a healthy cluster, and says what still fits', async () => {
       '9.4 GB more fit at the default replication.\n',
     stderr: '',
   })
+})
+
+it('says what the cluster survives by the new count, and the largest pin', async () => {
+  const overview = {
+    replicas: { ...INTACT, fewestReplicas: 3 },
+    usableBytes: 114_000_000n,
+    largestPinBytes: 38_000_000n,
+    writes: { replicationFactorMin: 1, replicationFactorMax: 1, requiredReplicas: 1, eligiblePeers: 3, writers: 3 },
+  }
+  const counted = { ...INTACT, faults: { ...INTACT, fewestReplicas: 1 } }
+  const { code, stdout } = await health(overview, counted)
+  expect([code, ...stdout.split('\n').slice(1)]).toEqual([
+    0,
+    'Content survives no failure: a pin has only 1 replica.',
+    'Writes survive 2 failures: 3 peers accept them, and an upload needs 1 of the 3 peers that can take it.',
+    'Surviving 1 failure takes 3 peers and 2 replicas: run `ipfs-cluster-ctl replication set 2 --existing`.',
+    '114 MB more fit at the default replication, and up to 38 MB in one pin.',
+    '',
+  ])
+  expect(JSON.parse((await health(overview, counted, '--json')).stdout)).toMatchObject({
+    survives: { content: 0, writes: 2 },
+    usable_bytes: 114_000_000,
+    largest_pin_bytes: 38_000_000,
+  })
+})
+
+it('calls a peer full in `peers ls` too', async () => {
+  const { api, host } = await startCluster()
+  const peers = [{ ...PEER, peer: FAKE_PEER_ID, state: 'full', usedBytes: 200n, freeBytes: 0n }]
+  Object.assign(api, { overview: async () => ({ pins: 0, peers }) })
+  expect((await runProgram(['--host', host, 'peers', 'ls', '--table'])).stdout).toMatch(/ 0 B +full\n/)
 })
 
 it('exits with 4 for a warning, and escapes the name of its peer', async () => {

@@ -71,7 +71,7 @@ test('without a leader, the summary of the voters follows the latest log and pro
     return peer(name, { status: status && { ...status, leader, appliedIndex, quorum } })
   }
   expect(quorumText(cluster(member('a', 'b', 9, ['a', 'b', 'c'])))).toBe(
-    '3 of 3 voters up. Writes survive 1 more voter failure.',
+    '3 of 3 voters up. The quorum survives 1 more voter failure.',
   )
   expect(quorumText(cluster(member('a', undefined, 2, ['a']), member('b', undefined, 9, ['b', 'c', 'd'])))).toBe(
     '3 of 3 voters up. There is no leader, so the cluster accepts no writes.',

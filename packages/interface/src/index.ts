@@ -217,7 +217,15 @@ export {
   pinToRead,
 } from './name-resolution.ts'
 export { ObjectReader, type ReadObject } from './object-reader.ts'
-export type { ClusterOverview, MetricHistory, PeerOverview, PeerWork, RoutingStatus, ScrubStatus } from './overview.ts'
+export type {
+  ClusterOverview,
+  MetricHistory,
+  PeerOverview,
+  PeerWork,
+  RoutingStatus,
+  ScrubStatus,
+  WriteCapacity,
+} from './overview.ts'
 export {
   type Alert,
   type GcKey,

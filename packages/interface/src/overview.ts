@@ -90,6 +90,18 @@ export interface Condition {
   readonly instance?: string
 }
 
+/** What an upload needs at the default replication factors of the reporting peer, and what the cluster has for it. */
+export interface WriteCapacity {
+  readonly replicationFactorMin: number
+  readonly replicationFactorMax: number
+  /** The minimum factor. For -1, it is two unless there is only one peer. */
+  readonly requiredReplicas: number
+  /** The peers that are up and could take a replica. Those that share an IPFS node count once. */
+  readonly eligiblePeers: number
+  /** Only in crdt mode: the trusted peers that are up and accept writes. */
+  readonly writers?: number
+}
+
 export interface ClusterOverview {
   /** Number of pins in the pinset. */
   readonly pins: number
@@ -100,6 +112,10 @@ export interface ClusterOverview {
    * free space is unknown.
    */
   readonly usableBytes?: bigint
+  /** How much of that fits in one pin, which each of its peers has to store whole. Also missing up to release 1.3.0. */
+  readonly largestPinBytes?: bigint
+  /** Missing until the peer has been ready, and up to release 1.3.0. */
+  readonly writes?: WriteCapacity
   readonly peers: readonly PeerOverview[]
   /** Missing up to release 1.1. */
   readonly conditions?: readonly Condition[]

@@ -40,6 +40,13 @@ export interface ReplicaHealth {
   readonly unfetched?: number
   /** The under-replicated pins that were left out as in progress. Missing if there are none. */
   readonly inProgress?: number
+  /**
+   * The fewest confirmed replicas of any pin, where a new pin counts with those on their way. Only among the faults. Missing
+   * if no pin needs replicas, and up to release 1.3.0.
+   */
+  readonly fewestReplicas?: number
+  /** The new pins that do not have `fewestReplicas` yet. Missing if there are none. */
+  readonly copying?: number
   /** Only from `replicaHealth`, whose own counts include the pins in progress. Missing up to release 1.2. */
   readonly faults?: Omit<ReplicaHealth, 'faults'>
   /** Pins that have their minimum, but fewer replicas than their maximum and than there are peers. */

@@ -36,7 +36,7 @@ export {
 } from './capacity/space.ts'
 export type { SpaceReport } from './capacity/space-report.ts'
 export { FolderDisk, type StateDisk } from './capacity/state-disk.ts'
-export { usableBytesOf } from './capacity/usable.ts'
+export { roomOf } from './capacity/usable.ts'
 export { createCapacity, type ReplicaCapacity } from './create-capacity.ts'
 export { createStorage, type ReplicaStorage } from './create-storage.ts'
 export { createUndo, type Undo } from './create-undo.ts'

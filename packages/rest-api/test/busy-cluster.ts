@@ -145,6 +145,8 @@ export const OVERVIEW: ClusterOverview = {
   pins: 2 ** 40,
   replicas: { underReplicated: 3, unavailable: 1 },
   usableBytes: 2n ** 60n + 1n,
+  largestPinBytes: 2n ** 59n + 1n,
+  writes: { replicationFactorMin: -1, replicationFactorMax: -1, requiredReplicas: 2, eligiblePeers: 3, writers: 1 },
   peers: [
     {
       peer: FAKE_PEER_ID,

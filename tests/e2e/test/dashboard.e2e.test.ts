@@ -81,6 +81,7 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     expect(await violations()).toEqual([])
     await login(USER.password)
     await see('Cluster is healthy')
+    await see('Failure tolerance')
     expect(JSON.stringify(await page.context().storageState())).not.toContain(USER.password)
     expect(await violations()).toEqual([])
   })

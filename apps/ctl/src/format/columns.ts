@@ -139,6 +139,9 @@ export const statusColumns = ({ hasAllPeers }: { hasAllPeers: boolean }): readon
   { header: 'PEERS', cell: peersCell, isText: true },
 ]
 
+const stateText = (overview: PeerOverview | undefined): string =>
+  overview?.state === undefined || overview.state === 'active' ? 'OK' : overview.state
+
 export function peerColumns(
   names: PeerNames,
   overviews: Overviews,
@@ -151,6 +154,9 @@ export function peerColumns(
     ...(status && quorum ? [{ header: 'ROLE', cell: ({ id }: PeerInfo) => roleOf(id, status, quorum) }] : []),
     { header: 'USED', cell: ({ id }) => bytesCell(overviews.get(id)?.usedBytes) },
     { header: 'FREE', cell: ({ id }) => bytesCell(overviews.get(id)?.freeBytes) },
-    { header: 'STATUS', cell: ({ error, ipfs }) => faultText({ error, ipfsError: ipfs.error }) || 'OK' },
+    {
+      header: 'STATUS',
+      cell: ({ id, error, ipfs }) => faultText({ error, ipfsError: ipfs.error }) || stateText(overviews.get(id)),
+    },
   ]
 }

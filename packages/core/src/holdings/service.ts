@@ -13,6 +13,7 @@ import type { ReconcilerRole, RemotePeers } from '@cluster/peer-kit/rpc'
 import { CidSet } from '@cluster/pinset'
 import { callAll } from '@cluster/runtime'
 import { type AdminStates, lastPingAt, type OwnIdentity } from '../membership/peers/index.ts'
+import { AllocationCounts } from './allocation-counts.ts'
 import { type CollectDeps, collect } from './collect.ts'
 import { anyCopyGuard, DepartureReads } from './departure-reads.ts'
 import { type DomainsDeps, domainsOf } from './domains.ts'
@@ -121,6 +122,7 @@ export class Holdings {
     this.#surveyDeps = {
       state,
       suspects: new Suspects(state),
+      allocationCounts: new AllocationCounts(state),
       probe,
       isExcused: (peer, pin) => this.isExcused(peer, pin),
       policy,
@@ -347,6 +349,7 @@ export class Holdings {
   #apply(changes: readonly StateChange[]): void {
     this.#revision++
     this.#surveyDeps.suspects.apply(changes)
+    this.#surveyDeps.allocationCounts.apply(changes)
     this.#collectDeps.goLag.apply(changes)
     for (const change of changes) {
       if (change.type === 'unpin') continue

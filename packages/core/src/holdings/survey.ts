@@ -3,6 +3,7 @@ import {
   type CidText,
   type Clock,
   isAllocatedTo,
+  isEverywhere,
   type PeerId,
   type Pin,
   type StateReader,
@@ -11,11 +12,13 @@ import { cidToBytes } from '@cluster/interface/forms'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import type { CidSet } from '@cluster/pinset'
 import { callAll, yieldToEventLoop } from '@cluster/runtime'
+import type { AllocationCounts } from './allocation-counts.ts'
 import type { FailureDomains } from './domains.ts'
 import { adjustForUnknownMembers, type ObservedPin, type ReplicaState, sharingOf } from './observed.ts'
 import type { Probe } from './probe.ts'
 import { type Report, stateOfStatus } from './report.ts'
 import { type HealthyPeers, isSuspect, needsReplicas, type Suspects } from './suspects.ts'
+import { countOf } from './verdicts.ts'
 
 const CHUNK = 256
 /**
@@ -27,6 +30,7 @@ const SORTED_MAX = 20_000
 export interface SurveyDeps {
   readonly state: StateReader
   readonly suspects: Suspects
+  readonly allocationCounts: Pick<AllocationCounts, 'list'>
   readonly probe: Pick<Probe, 'status'>
   readonly isExcused: (peer: PeerId, pin: Pin) => boolean
   readonly policy: ConsensusPolicy
@@ -138,6 +142,23 @@ export class Survey implements Disposable {
       }
       yield await this.observe(pins)
     }
+  }
+
+  /**
+   * The fewest replicas that a pin has if all its allocated peers hold it, as those do that are no `exceptions`. A pin for
+   * all peers does not rely on strangers. Infinite if no pin needs replicas.
+   */
+  async fewestAllocated(): Promise<number> {
+    const everywhere = [...this.reports.values()].filter(({ confirms, isReliedOn }) => confirms && isReliedOn).length
+    const counts = await this.#deps.allocationCounts.list(this.#options)
+    return Math.min(...counts.map((count) => count || everywhere))
+  }
+
+  /** The confirmed replicas that a pin can rely on, counted as in `fewestAllocated`. */
+  reliableReplicasOf(observed: ObservedPin): number {
+    if (!isEverywhere(observed.pin)) return countOf(observed).confirmed
+    const replicas = new Map([...observed.replicas].filter(([peer]) => this.reports.get(peer)?.isReliedOn))
+    return countOf({ ...observed, replicas }).confirmed
   }
 
   async observe(pins: readonly Pin[]): Promise<readonly ObservedPin[]> {

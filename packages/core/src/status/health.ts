@@ -21,6 +21,7 @@ import { alertOf, type Loop, Stopwatch, type Workers } from '@cluster/runtime'
 import type { Report } from '../holdings/report.ts'
 import type { Holdings, SurveyOptions } from '../holdings/service.ts'
 import { type AdminStates, decodePing, pingLifetimeMs, WHOLE_CLUSTER } from '../membership/peers/index.ts'
+import { EditedPins } from './edited-pins.ts'
 import { type FaultAlertsDeps, faultAlerts } from './fault-alerts.ts'
 import { NewPins } from './new-pins.ts'
 import { type Condition, conditionsOf, type Tally, tallyOf } from './tally.ts'
@@ -32,7 +33,7 @@ export interface HealthDeps extends FaultAlertsDeps, UnfetchedDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: AdminStates
   readonly holdings: Holdings
-  readonly history: Pick<History, 'onEntersOrLeaves'>
+  readonly history: Pick<History, 'onEntersOrLeaves' | 'onPin'>
   readonly monitor: Pick<Monitor, 'latest'> & FaultAlertsDeps['monitor']
   readonly workers: Workers
   readonly clock: Clock
@@ -56,6 +57,7 @@ export class HealthMonitor {
   readonly #deps: HealthDeps
   readonly #loop: Loop
   readonly #newPins: NewPins
+  readonly #editedPins: EditedPins
   readonly #counting = new DutyCycle()
   readonly #onExceptions: () => void
   #latest: Tally | undefined
@@ -74,6 +76,7 @@ export class HealthMonitor {
     const { clock, workers, settings, holdings, history } = deps
     this.#deps = deps
     this.#newPins = new NewPins(clock)
+    this.#editedPins = new EditedPins(holdings, clock)
     this.#onExceptions = onExceptions
     const run = (signal: AbortSignal) => this.#run(signal)
     this.#loop = workers.add({ name: 'counting replicas', intervalMs: settings.monitorPingIntervalMs, run })
@@ -82,6 +85,7 @@ export class HealthMonitor {
       // Before its start, a peer replays old writes.
       if (workers.isRunning) this.#newPins.changed(cid, pin)
     })
+    history.onPin((pin, before) => this.#editedPins.written(pin, before))
   }
 
   stop(): void {
@@ -91,6 +95,11 @@ export class HealthMonitor {
   /** The latest numbers of unhealthy pins. Undefined until the first count has finished. */
   get counts(): ReplicaHealth | undefined {
     return this.#latest?.counts
+  }
+
+  /** The members whose replicas `counts` includes. */
+  get confirming(): readonly PeerId[] {
+    return this.#latest?.confirming ?? []
   }
 
   get alerts(): readonly Alert[] {
@@ -164,7 +173,12 @@ export class HealthMonitor {
     const askedAt = clock.monotonic()
     using survey = await holdings.survey(options)
     using work = new Stopwatch(clock)
-    const tally = await tallyOf({ ...this.#deps, newPins: this.#newPins }, survey, this.#latest)
+    const tally = await tallyOf(
+      { ...this.#deps, newPins: this.#newPins, editedPins: this.#editedPins, askedAt },
+      survey,
+      this.#latest,
+    )
+    this.#editedPins.keepOnly(tally.rechecking, askedAt)
     this.#newPins.keepOnly(tally.waiting, askedAt)
     const { counts, listed, exceptions } = tally
     const now = clock.monotonic()

@@ -45,23 +45,26 @@ export class NewPins {
 }
 
 /**
- * Tests a new pin. Its `faults` are the conditions that the replicas on their way will not end. A stall is a fault, but
- * leaves the pin waiting, since a download often starts with one.
+ * Tests a new pin. It is `expected` to get the replicas that are on their way, and its `faults` are the conditions that those
+ * will not end. A stall is a fault, but leaves the pin waiting, since a download often starts with one.
  */
 export function progressOf<Condition>(
   observed: ObservedPin,
   conditionsOf: (observed: ObservedPin) => readonly Condition[],
   isYoung: boolean,
-): { readonly faults: readonly Condition[]; readonly isWaiting: boolean } {
+): { readonly expected: ObservedPin; readonly faults: readonly Condition[]; readonly isWaiting: boolean } {
   const conditions = conditionsOf(observed)
-  const leftAfter = (...finishing: ReplicaState[]) => {
+  const after = (...finishing: ReplicaState[]): ObservedPin => {
     const replicas = new Map(observed.replicas)
     for (const [peer, state] of replicas)
       if (finishing.includes(state) && isAllocatedTo(observed.pin, peer)) replicas.set(peer, 'pinned')
-    return conditionsOf({ ...observed, replicas }).filter((each) => conditions.includes(each))
+    return { ...observed, replicas }
   }
+  const leftIn = (later: ObservedPin) => conditionsOf(later).filter((each) => conditions.includes(each))
+  const expected = isYoung ? after('unchecked', 'fetching') : after('fetching')
   return {
-    faults: isYoung ? leftAfter('unchecked', 'fetching') : leftAfter('fetching'),
-    isWaiting: leftAfter('unchecked', 'fetching', 'stalled').length < conditions.length,
+    expected,
+    faults: leftIn(expected),
+    isWaiting: leftIn(after('unchecked', 'fetching', 'stalled')).length < conditions.length,
   }
 }

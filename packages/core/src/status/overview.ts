@@ -2,6 +2,7 @@ import {
   type AbortOptions,
   type Alert,
   type ClusterOverview,
+  distinctReplicas,
   errorText,
   type Monitor,
   type PeerId,
@@ -9,6 +10,7 @@ import {
   type PeerSet,
   type PeerState,
   type PeerStatus,
+  type ReplicaHealth,
   type StateReader,
 } from '@cluster/interface'
 import { CONDITIONS, type Evaluation, emptyOverview, evaluate, type PeerHealthFacts } from '@cluster/interface/health'
@@ -17,16 +19,19 @@ import { Cached } from '@cluster/peer-kit'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import { overviewOf } from '@cluster/peer-kit/rpc'
 import type { Capacity } from '@cluster/replica'
-import { defaultReserve, usableBytesOf } from '@cluster/replica'
+import { defaultReserve, roomOf } from '@cluster/replica'
 import { callAll } from '@cluster/runtime'
 import { type AdminStates, type BackupGuard, peerStateOf } from '../membership/peers/index.ts'
 import { AllocationCheck, type AllocationCheckDeps } from './allocation-check.ts'
 import { OwnOverview, type OwnOverviewDeps } from './own-overview.ts'
 import { StoppedBackups, type StoppedBackupsDeps } from './stopped-backups.ts'
+import { type WritesDeps, writeCapacityOf } from './writes.ts'
 
 export interface OverviewDeps extends OwnOverviewDeps, AllocationCheckDeps, StoppedBackupsDeps {
   readonly settings: Pick<ClusterSettings, 'replicationFactorMin' | 'replicationFactorMax' | 'monitorPingIntervalMs'>
-  readonly policy: Pick<ConsensusPolicy, 'sync' | 'mayWrite' | 'distrusts'>
+  readonly policy: Pick<ConsensusPolicy, 'sync' | 'mayWrite' | 'distrusts' | 'needsQuorum'>
+  readonly holdings: WritesDeps['holdings']
+  readonly placement: AllocationCheckDeps['placement'] & WritesDeps['placement']
   readonly state: Pick<StateReader, 'count'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly adminStates: Pick<AdminStates, 'has' | 'list'>
@@ -43,6 +48,13 @@ const OVERVIEW_TIMEOUT_MS = 1_500
 /** For its notifications, a peer compares its settings with this many of the peers whose IDs follow its own. */
 const NEIGHBOURS = 2
 const NO_RESPONSE = 'it did not respond to this peer'
+
+/** Leaves out the fewest replicas if a peer has failed since they were counted, because that number would overstate. */
+function stillTrue(replicas: ReplicaHealth, counted: readonly PeerId[], peers: readonly PeerOverview[]): ReplicaHealth {
+  const up = new Set(peers.flatMap(({ peer, error, ipfsError }) => (error === '' && ipfsError === '' ? peer : [])))
+  const { fewestReplicas: _, copying: __, ...rest } = replicas
+  return counted.every((peer) => up.has(peer)) ? replicas : rest
+}
 
 /** Gathers the facts of the cluster without reading individual pins, and evaluates the health conditions on them. */
 export class Overview {
@@ -65,9 +77,9 @@ export class Overview {
     return this.#own.measure(status, options)
   }
 
-  /** Calls all members. */
-  async all(status: PeerStatus, options: AbortOptions = {}): Promise<ClusterOverview> {
-    const { self, peerSet, settings, clock, state } = this.#deps
+  /** Calls all members. `counted` are those whose replicas the counts in `status` include. */
+  async all(status: PeerStatus, counted: readonly PeerId[], options: AbortOptions = {}): Promise<ClusterOverview> {
+    const { self, peerSet, settings, clock, state, monitor } = this.#deps
     const call = (peer: PeerId, to: AbortOptions) => (peer === self ? this.here(status, to) : this.#ask(peer, to))
     const members = [...peerSet.storagePeers()].sort()
     const [reports, allocationError, stoppedBackups] = await Promise.all([
@@ -78,13 +90,15 @@ export class Overview {
     const facts = this.#describe(members, (peer) => reports.get(peer) ?? this.#unknown(peer, NO_RESPONSE))
     const peers = facts.filter(({ peer }) => peer !== self || members.includes(self))
     const isBlocked = allocationError !== undefined && settings.replicationFactorMin > 0
-    const usableBytes = isBlocked ? 0n : this.#usableBytes(peers)
-    const { replicas } = status
+    const room = isBlocked ? { usableBytes: 0n, largestPinBytes: 0n } : this.#room(peers)
+    const replicas = status.replicas && stillTrue(status.replicas, counted, peers)
     const refusesSaves = await this.#refusesSaves(peers)
     return {
       pins: state.count,
       ...(replicas && { replicas }),
-      ...(usableBytes !== undefined && { usableBytes }),
+      ...room,
+      // Until it exchanges pings, a peer has no metrics by which to choose others.
+      ...(monitor.latestOf('ping', self) && { writes: writeCapacityOf(this.#deps, peers) }),
       peers: peers.map(({ settings: _, following: __, ...overview }) => overview),
       conditions: evaluate(
         {
@@ -135,21 +149,25 @@ export class Overview {
     return alive.has(self) ? [...peerSet.storagePeers(), ...this.#absent()].filter((peer) => !alive.has(peer)) : []
   }
 
-  #usableBytes(peers: readonly (PeerOverview & { state: PeerState })[]): bigint | undefined {
-    const { monitor, capacity, settings } = this.#deps
-    const spaces = peers.map(({ peer, state, error, ipfsError, usedBytes, freeBytes }) => {
-      // A Go peer reports its free space only as a metric, and an unreachable peer has left its last one.
-      const free = freeBytes ?? monitor.latestOf('freespace', peer)?.weight
-      const byDefault = usedBytes === undefined ? 0n : defaultReserve(usedBytes + (free ?? 0n))
-      const reserve = BigInt(Math.ceil(capacity.members.reserveOf(peer) ?? Number(byDefault)))
-      return {
-        state,
-        isReachable: error === '' && ipfsError === '',
-        isFull: capacity.isFull(peer),
-        freeBytes: free === undefined ? undefined : free > reserve ? free - reserve : 0n,
-      }
-    })
-    return usableBytesOf(spaces, settings)
+  #room(peers: readonly (PeerOverview & { state: PeerState })[]): ReturnType<typeof roomOf> {
+    const { monitor, capacity, settings, holdings } = this.#deps
+    const shared = holdings.verdicts.sharedNodes()
+    const upFirst = peers.toSorted((a, b) => Number(a.error !== '') - Number(b.error !== ''))
+    const spaces = distinctReplicas(upFirst, ({ peer }) => shared.get(peer)).map(
+      ({ peer, state, error, ipfsError, usedBytes, freeBytes }) => {
+        // A Go peer reports its free space only as a metric, and an unreachable peer has left its last one.
+        const free = freeBytes ?? monitor.latestOf('freespace', peer)?.weight
+        const byDefault = usedBytes === undefined ? 0n : defaultReserve(usedBytes + (free ?? 0n))
+        const reserve = BigInt(Math.ceil(capacity.members.reserveOf(peer) ?? Number(byDefault)))
+        return {
+          state,
+          isReachable: error === '' && ipfsError === '',
+          isFull: capacity.isFull(peer),
+          freeBytes: free === undefined ? undefined : free > reserve ? free - reserve : 0n,
+        }
+      },
+    )
+    return roomOf(spaces, settings)
   }
 
   /** Without a membership, a peer that goes offline would just disappear. */

@@ -153,7 +153,7 @@ export class StatusService {
   }
 
   overview(options?: AbortOptions): Promise<ClusterOverview> {
-    return this.#overview.all(this.ofPeer(), options)
+    return this.#overview.all(this.ofPeer(), this.health.confirming, options)
   }
 
   overviewHere(options?: AbortOptions): Promise<PeerOverview> {

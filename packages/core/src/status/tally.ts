@@ -12,13 +12,20 @@ import { type FailureDomains, isPlacedByUser } from '../holdings/domains.ts'
 import { isConfirmed, type ObservedPin } from '../holdings/observed.ts'
 import type { Survey } from '../holdings/survey.ts'
 import { countOf } from '../holdings/verdicts.ts'
+import type { EditedPins } from './edited-pins.ts'
 import { type NewPins, progressOf } from './new-pins.ts'
 import { countUnfetched, type UnfetchedDeps } from './unfetched.ts'
 
-export type Condition = Exclude<keyof ReplicaHealth, 'unfetched' | 'inProgress' | 'faults'>
+export type Condition = Exclude<
+  keyof ReplicaHealth,
+  'unfetched' | 'inProgress' | 'faults' | 'fewestReplicas' | 'copying'
+>
 
 export interface TallyDeps extends UnfetchedDeps {
   readonly newPins: Pick<NewPins, 'youngUntil'>
+  readonly editedPins: Pick<EditedPins, 'rechecked'>
+  /** When the reports were requested, in monotonic milliseconds. */
+  readonly askedAt: number
   readonly clock: Clock
 }
 
@@ -33,12 +40,16 @@ export interface Tally {
   readonly cids: CidSet
   /** The new pins that are still waiting for replicas. */
   readonly waiting: ReadonlySet<CidText>
+  /** The edited pins whose replicas are being rechecked. */
+  readonly rechecking: ReadonlySet<CidText>
+  /** The members whose replicas were counted. */
+  readonly confirming: readonly PeerId[]
   readonly example: Partial<Record<Condition, CidText>>
   /** The number of pins that the reconciler should check. */
   readonly exceptions: number
   /** Identifies the inputs of this count. */
   readonly fingerprint: string
-  /** When the next of the new pins stops being young, in monotonic milliseconds. */
+  /** When the next of the new pins stops being young, or a recheck has taken too long, in monotonic milliseconds. */
   readonly expiresAt: number
 }
 
@@ -69,9 +80,34 @@ export function conditionsOf(observed: ObservedPin, domains: FailureDomains): re
   return conditions
 }
 
+/** Finds the fewest replicas of any pin (docs/internals/replication.md#the-fewest-replicas). */
+class Weakest {
+  readonly #survey: Survey
+  #fewest = Number.POSITIVE_INFINITY
+  /** For each pin that expects further replicas, how many it has now. */
+  readonly #incomplete: number[] = []
+
+  constructor(survey: Survey) {
+    this.#survey = survey
+  }
+
+  /** Call this with each exception, as it is and as it will be with the replicas that are on their way. */
+  add(observed: ObservedPin, expected: ObservedPin): void {
+    this.#fewest = Math.min(this.#fewest, this.#survey.reliableReplicasOf(expected))
+    if (expected !== observed) this.#incomplete.push(this.#survey.reliableReplicasOf(observed))
+  }
+
+  async result(): Promise<Pick<ReplicaHealth, 'fewestReplicas' | 'copying'>> {
+    const fewestReplicas = Math.min(this.#fewest, await this.#survey.fewestAllocated())
+    if (!Number.isFinite(fewestReplicas)) return {}
+    const copying = this.#incomplete.filter((replicas) => replicas < fewestReplicas).length
+    return { fewestReplicas, ...(copying > 0 && { copying }) }
+  }
+}
+
 /**
  * Counts the pins in each condition from the members' replica reports. A condition of a new pin is no fault if the
- * replicas that are on their way will end it. Returns `last` if the inputs are unchanged.
+ * replicas that are on their way will end it, nor is one that the recheck of an edited pin causes. Returns `last` if the inputs are unchanged.
  */
 export async function tallyOf(deps: TallyDeps, survey: Survey, last?: Tally): Promise<Tally> {
   const now = deps.clock.monotonic()
@@ -80,18 +116,36 @@ export async function tallyOf(deps: TallyDeps, survey: Survey, last?: Tally): Pr
   const [counts, listed] = [{ ...NONE }, { ...NONE }]
   const unfetched = { faulty: 0, inProgress: 0 }
   const example: Tally['example'] = {}
-  const [cids, waiting] = [new CidSet(), new Set<CidText>()]
-  const tally = { cids, waiting, example, exceptions: 0, fingerprint, expiresAt: Number.POSITIVE_INFINITY }
+  const [cids, waiting, rechecking] = [new CidSet(), new Set<CidText>(), new Set<CidText>()]
+  const confirming = [...survey.reports.values()].flatMap(({ peer, confirms }) => (confirms ? peer : []))
+  const tally = {
+    cids,
+    waiting,
+    rechecking,
+    confirming,
+    example,
+    exceptions: 0,
+    fingerprint,
+    expiresAt: Number.POSITIVE_INFINITY,
+  }
   const judge = (observed: ObservedPin) => conditionsOf(observed, survey.domains)
-  const faultsOf = (observed: ObservedPin, conditions: readonly Condition[]): readonly Condition[] => {
-    const youngUntil = deps.newPins.youngUntil(observed.pin.cid)
-    if (youngUntil === undefined) return conditions
+  const outlookOf = (reported: ObservedPin, conditions: readonly Condition[]) => {
+    const { cid } = reported.pin
+    const { observed = reported, until } = deps.editedPins.rechecked(reported, deps.askedAt) ?? {}
+    if (until !== undefined) {
+      rechecking.add(cid)
+      tally.expiresAt = Math.min(tally.expiresAt, until)
+    }
+    const youngUntil = deps.newPins.youngUntil(cid)
+    if (youngUntil === undefined)
+      return { observed, expected: observed, faults: observed === reported ? conditions : judge(observed) }
     const isYoung = now < youngUntil
     if (isYoung) tally.expiresAt = Math.min(tally.expiresAt, youngUntil)
-    const { faults, isWaiting } = progressOf(observed, judge, isYoung)
-    if (isWaiting) waiting.add(observed.pin.cid)
-    return faults
+    const { expected, faults, isWaiting } = progressOf(observed, judge, isYoung)
+    if (isWaiting) waiting.add(cid)
+    return { observed, expected, faults }
   }
+  const weakest = new Weakest(survey)
   for await (const chunk of survey.exceptions()) {
     tally.exceptions += chunk.length
     const unavailable: Record<keyof typeof unfetched, ObservedPin[]> = { faulty: [], inProgress: [] }
@@ -99,7 +153,8 @@ export async function tallyOf(deps: TallyDeps, survey: Survey, last?: Tally): Pr
       const conditions = judge(observed)
       for (const condition of conditions) listed[condition]++
       if (conditions.includes('underReplicated')) cids.add(observed.pin.cid)
-      const faults = faultsOf(observed, conditions)
+      const { faults, ...outlook } = outlookOf(observed, conditions)
+      weakest.add(outlook.observed, outlook.expected)
       for (const fault of faults) if (counts[fault]++ === 0) example[fault] = observed.pin.cid
       if (faults.includes('unavailable')) unavailable.faulty.push(observed)
       else if (conditions.includes('unavailable')) unavailable.inProgress.push(observed)
@@ -110,7 +165,11 @@ export async function tallyOf(deps: TallyDeps, survey: Survey, last?: Tally): Pr
   const inProgress = listed.underReplicated - counts.underReplicated
   return {
     ...tally,
-    counts: { ...withUnfetched(counts, unfetched.faulty), ...(inProgress > 0 && { inProgress }) },
+    counts: {
+      ...withUnfetched(counts, unfetched.faulty),
+      ...(inProgress > 0 && { inProgress }),
+      ...(await weakest.result()),
+    },
     listed: withUnfetched(listed, unfetched.faulty + unfetched.inProgress),
   }
 }

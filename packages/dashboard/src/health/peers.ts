@@ -20,7 +20,7 @@ export function quorumText(overview: Pick<ClusterOverview, 'peers'>): string | u
   const { voters, down, failureTolerance } = quorum
   const writes = lacksLeader(overview)
     ? 'There is no leader, so the cluster accepts no writes.'
-    : `Writes survive ${count(failureTolerance, 'more voter failure', 'more voter failures')}.`
+    : `The quorum survives ${count(failureTolerance, 'more voter failure', 'more voter failures')}.`
   return `${voters.length - down.length} of ${count(voters.length, 'voter', 'voters')} up. ${writes}`
 }
 

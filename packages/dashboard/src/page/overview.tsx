@@ -13,6 +13,7 @@ import { PeerTable, problemsFirst } from './peer-table.tsx'
 import type { PinState } from './pin-source.ts'
 import { to } from './route.ts'
 import { texts } from './texts.ts'
+import { Tolerance } from './tolerance.tsx'
 
 const t = texts.overview
 const SHOWN_FINDINGS = 5
@@ -116,9 +117,10 @@ const ReplicaStat = ({
 const Stats = ({ overview }: { overview: ClusterOverview }) => {
   const { inProgress, failed, oldest } = workOf(overview)
   const pins = usePinCount(overview)
-  const { replicas, peers, usableBytes } = overview
+  const { replicas, peers, usableBytes, largestPinBytes } = overview
   const sum = (values: readonly (bigint | undefined)[]) =>
     values.reduce<bigint>((total, each) => total + (each ?? 0n), 0n)
+  const isSplit = largestPinBytes !== undefined && largestPinBytes !== usableBytes
   const used = peers.some(({ usedBytes }) => usedBytes !== undefined)
   return (
     <dl class="stats">
@@ -148,7 +150,11 @@ const Stats = ({ overview }: { overview: ClusterOverview }) => {
       <Stat
         name={t.storage}
         value={used ? bytes(sum(peers.map(({ usedBytes }) => usedBytes))) : '–'}
-        more={usableBytes === undefined ? t.usableUnknown : t.usable(bytes(usableBytes))}
+        more={
+          usableBytes === undefined
+            ? t.usableUnknown
+            : t.usable(bytes(usableBytes), isSplit ? bytes(largestPinBytes) : undefined)
+        }
       />
     </dl>
   )
@@ -160,6 +166,7 @@ export const OverviewPage = ({ overview }: { overview: ClusterOverview }) => (
     <Health overview={overview} />
     <p class="note">{overview.peers.every(({ refusesStrangers }) => refusesStrangers) ? t.isPrivate : t.isPublic}</p>
     <Stats overview={overview} />
+    <Tolerance overview={overview} />
     <Panel
       title={t.peers}
       more={overview.peers.length > SHOWN_PEERS && <a href={to(['peers'])}>{texts.peers.all(overview.peers.length)}</a>}

@@ -34,6 +34,14 @@ const replicaCounts = () => ({
   unavailable: s.doc(s.count, 'pins without any confirmed replica'),
   unfetched: s.optional(s.count, 'unavailable pins whose content has yet to come from the IPFS network'),
   inProgress: s.optional(s.count, 'new pins that the other counts leave out, because their replicas are on their way'),
+  fewestReplicas: s.optional(
+    s.count,
+    'the fewest confirmed replicas of any pin, apart from those in `copying`; absent if it is not known. `GET /health/replicas` has it in `faults`',
+  ),
+  copying: s.optional(
+    s.count,
+    'new pins that have fewer replicas than `fewest_replicas`, because those are on their way',
+  ),
   degraded: s.optional(s.count, 'pins that have their minimum of replicas, but not their maximum'),
   misplaced: s.optional(s.count, 'pins whose replicas could span more failure domains'),
 })

@@ -1,4 +1,4 @@
-import type { PeerState, PinOptions } from '@cluster/interface'
+import type { ClusterOverview, PeerState, PinOptions } from '@cluster/interface'
 import { min as lesser } from './space.ts'
 
 export interface PeerSpace {
@@ -11,6 +11,7 @@ export interface PeerSpace {
   readonly freeBytes: bigint | undefined
 }
 
+type Room = Required<Pick<ClusterOverview, 'usableBytes' | 'largestPinBytes'>>
 type Factors = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax'>
 
 /**
@@ -31,10 +32,10 @@ function fitting(free: readonly bigint[], replicas: number): bigint {
 }
 
 /**
- * How many bytes of new content fit with the given replication factors (docs/internals/capacity.md#usable-space). Undefined if
- * that depends on a peer whose free space is unknown.
+ * How many bytes of new content fit with the given replication factors, in all and in one pin
+ * (docs/internals/capacity.md#usable-space). Undefined if that depends on a peer whose free space is unknown.
  */
-export function usableBytesOf(peers: readonly PeerSpace[], factors: Factors): bigint | undefined {
+export function roomOf(peers: readonly PeerSpace[], factors: Factors): Room | undefined {
   const { replicationFactorMin: min, replicationFactorMax: max } = factors
   const isEverywhere = min < 0
   // A pin for all peers has no allocations, so it also goes to those that are draining, or come back later.
@@ -43,10 +44,11 @@ export function usableBytesOf(peers: readonly PeerSpace[], factors: Factors): bi
     .filter(({ state, isReachable }) => (isReachable || isEverywhere) && takesPins(state))
     .map(({ isFull, freeBytes }) => (isFull ? 0n : freeBytes))
   if (!free.every((bytes) => bytes !== undefined)) return undefined
-  if (isEverywhere) return free.length === 0 ? 0n : free.reduce(lesser)
   free.sort((a, b) => Number(b - a))
+  const least = free.at(-1) ?? 0n
+  if (isEverywhere) return { usableBytes: least, largestPinBytes: least }
   // Pins get the maximum while enough peers have room. After that they go to all peers that still have room, until
   // those are fewer than the minimum.
   const [atMax, atMin] = [fitting(free, max), free[min - 1] ?? 0n]
-  return atMax > atMin ? atMax : atMin
+  return { usableBytes: atMax > atMin ? atMax : atMin, largestPinBytes: atMin }
 }

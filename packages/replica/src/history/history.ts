@@ -92,7 +92,7 @@ export class History implements StateJournal {
   readonly #recent = lru<true>(RECENT_MAX)
   #onChange = () => {}
   #serial = 0
-  #onPin: ((pin: Pin, before: Pin | undefined) => void) | undefined
+  readonly #onPin: ((pin: Pin, before: Pin | undefined) => void)[] = []
   readonly #onEntersOrLeaves: ((cid: CidText, pin: Pin | undefined) => void)[] = []
 
   private constructor(deps: HistoryDeps, level: Level, meta: Meta, gracePeriods: GracePeriodStore) {
@@ -140,9 +140,9 @@ export class History implements StateJournal {
     this.#onEntersOrLeaves.push(listener)
   }
 
-  /** Sets the listener that is called when a pin is written, with the pin that it overwrites. */
+  /** Adds a listener that is called when a pin is written, with the pin that it overwrites. */
   onPin(listener: (pin: Pin, before: Pin | undefined) => void): void {
-    this.#onPin = listener
+    this.#onPin.push(listener)
   }
 
   /** Returns a new serial number. It distinguishes operations that this peer starts in the same millisecond. */
@@ -199,7 +199,10 @@ export class History implements StateJournal {
     const meta = this.#meta
     if (before === undefined || write.pin === undefined)
       for (const listener of this.#onEntersOrLeaves) listener(cid, write.pin)
-    if (write.pin !== undefined) this.#onPin?.(write.pin, before && decodePinRecord(before, cid))
+    if (write.pin !== undefined && this.#onPin.length > 0) {
+      const overwritten = before && decodePinRecord(before, cid)
+      for (const listener of this.#onPin) listener(write.pin, overwritten)
+    }
     // After a crash, raft may replay a log entry that is already recorded. Skip it: recording it again would restart
     // its grace period, which a purge may have ended in the meantime.
     if (index <= meta.through && this.#hasEntryFor(write)) return

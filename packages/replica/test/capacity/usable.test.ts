@@ -1,7 +1,7 @@
 import { PEER_STATES, type PeerState } from '@cluster/interface'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { type PeerSpace, usableBytesOf } from '../../src/capacity/usable.ts'
+import { type PeerSpace, roomOf } from '../../src/capacity/usable.ts'
 
 const peer = (free: number, state: PeerState = 'active'): PeerSpace => ({
   state,
@@ -11,7 +11,7 @@ const peer = (free: number, state: PeerState = 'active'): PeerSpace => ({
 })
 const DOWN: PeerSpace = { state: 'active', isReachable: false, isFull: false, freeBytes: undefined }
 const usable = (peers: readonly PeerSpace[], min: number, max = min) =>
-  usableBytesOf(peers, { replicationFactorMin: min, replicationFactorMax: max })
+  roomOf(peers, { replicationFactorMin: min, replicationFactorMax: max })?.usableBytes
 
 it.each<[string, PeerSpace[], number, number, bigint | undefined]>([
   ['every peer stores everything', [peer(94), peer(94), peer(94)], -1, -1, 94n],
@@ -29,6 +29,17 @@ it.each<[string, PeerSpace[], number, number, bigint | undefined]>([
   ['nothing fits on fewer peers than the minimum', [peer(10), peer(10, 'draining'), DOWN], 2, 2, 0n],
   ['an unknown free space is not guessed', [peer(10), { ...DOWN, isReachable: true }], 1, 1, undefined],
 ])('%s', (_, peers, min, max, expected) => expect(usable(peers, min, max)).toBe(expected))
+
+it.each([
+  [-1, -1, 10n],
+  [1, 1, 50n],
+  [2, 2, 30n],
+  [2, 3, 30n],
+  [4, 4, 0n],
+])('with the factors %i to %i, a pin must fit whole on each peer of its minimum', (min, max, expected) => {
+  const room = roomOf([peer(30), peer(10), peer(50)], { replicationFactorMin: min, replicationFactorMax: max })
+  expect(room?.largestPinBytes).toBe(expected)
+})
 
 /** Allocates pins of one byte as the allocator does, to the peers with the most room, until one does not fit. */
 function pinsUntilFull(free: readonly number[], min: number, max: number): number {

@@ -1,8 +1,9 @@
-import type { PinRequest } from '@cluster/interface'
+import type { ClusterOverview, PinRequest } from '@cluster/interface'
 import {
   backupLineOf,
   CONDITIONS,
   conditionsIn,
+  failureToleranceOf,
   type HealthVerdict,
   healthVerdictOf,
   isIssue,
@@ -23,6 +24,8 @@ export class Health extends BaseCommand {
   static override summary = 'Say whether the cluster is healthy'
   static override description = `
 This command prints what is wrong with the cluster, and a fix for each issue.
+It also says how many peers may fail before content is unavailable, how many
+before writes stop, what one more would take, and how much new content fits.
 
 The exit code is 0 if the cluster is healthy, 4 if there are only warnings, and
 5 if an issue is critical: the cluster accepts no writes, a pin has no replica,
@@ -47,16 +50,16 @@ With an account's token, it only checks that the account's backups are running.`
       // The count can fail because of an issue, such as a lost quorum. Without one, nothing has been observed.
       if (healthVerdictOf(overview, now).issues.length === 0) throw err
     })
-    const verdict = healthVerdictOf(replicas ? withReplicaCount(overview, replicas, now) : overview, now)
+    const current = replicas ? withReplicaCount(overview, replicas, now) : overview
     const notes = conditionsIn(overview, now).filter((condition) => !isIssue(condition))
     for (const { summary, fix } of escapeStrings(notes)) process.stderr.write(`note: ${summary}. ${fix}\n`)
-    finish(session, verdict, overview.usableBytes)
+    finish(session, healthVerdictOf(current, now), current)
   }
 }
 
-function finish({ out }: Session, verdict: HealthVerdict, usableBytes?: bigint): void {
-  if (out.isJson) out.json(verdictJson(verdict, usableBytes))
-  else out.line(verdictText(escapeStrings(verdict), usableBytes))
+function finish({ out }: Session, verdict: HealthVerdict, overview?: ClusterOverview): void {
+  if (out.isJson) out.json(verdictJson(verdict, overview))
+  else out.line([...verdictLines(escapeStrings(verdict)), ...(overview ? marginLines(overview) : [])].join('\n'))
   const code = CODES[verdict.status]
   if (code !== EXIT.ok) throw new SilentExit(code)
 }
@@ -74,17 +77,31 @@ async function ofAccount({ client }: Session, now: number): Promise<HealthVerdic
   return { status: 'healthy', summary: 'No backup of this account has stopped', detail, issues }
 }
 
-const verdictText = ({ summary, detail, issues }: HealthVerdict, usableBytes: bigint | undefined): string =>
-  [
-    detail === '' ? `${summary}:` : `${summary}. ${detail}`,
-    ...issues.map(({ severity, summary, fix }) => `  ${severity.toUpperCase()}: ${summary}\n    ${fix}`),
-    ...(usableBytes === undefined ? [] : [`${humanBytes(usableBytes)} more fit at the default replication.`]),
-  ].join('\n')
+const verdictLines = ({ summary, detail, issues }: HealthVerdict): readonly string[] => [
+  detail === '' ? `${summary}:` : `${summary}. ${detail}`,
+  ...issues.map(({ severity, summary, fix }) => `  ${severity.toUpperCase()}: ${summary}\n    ${fix}`),
+]
 
-const verdictJson = ({ status, summary, issues }: HealthVerdict, usableBytes: bigint | undefined): string =>
-  JSON.stringify({
+/** What the cluster survives, and what still fits. */
+function marginLines(overview: ClusterOverview): readonly string[] {
+  const { usableBytes, largestPinBytes } = overview
+  const lines = escapeStrings(failureToleranceOf(overview)?.lines ?? []).map(
+    ({ summary, detail }) => `${summary}: ${detail}.`,
+  )
+  if (usableBytes === undefined) return lines
+  const inOnePin = largestPinBytes ? `, and up to ${humanBytes(largestPinBytes)} in one pin` : ''
+  return [...lines, `${humanBytes(usableBytes)} more fit at the default replication${inOnePin}.`]
+}
+
+function verdictJson({ status, summary, issues }: HealthVerdict, overview: ClusterOverview | undefined): string {
+  const tolerance = overview && failureToleranceOf(overview)
+  const numberOf = (bytes: bigint | undefined) => (bytes === undefined ? undefined : Number(bytes))
+  return JSON.stringify({
     status,
     summary,
     issues: issues.map(({ name, severity, summary, fix }) => ({ name, status: severity, summary, fix })),
-    usable_bytes: usableBytes === undefined ? undefined : Number(usableBytes),
+    survives: tolerance && { content: tolerance.content, writes: tolerance.writes },
+    usable_bytes: numberOf(overview?.usableBytes),
+    largest_pin_bytes: numberOf(overview?.largestPinBytes),
   })
+}

@@ -15,7 +15,8 @@ fail. With crdt, it lists the peers that are online, and says if the
 contacted peer is not synced.
 
 The table shows the used and free space of each peer's IPFS node, as last
-measured. For whole IDs, addresses and errors, use --no-table.`
+measured, and whether the peer is full, draining, leaving or in maintenance.
+For whole IDs, addresses and errors, use --no-table.`
   static override flags = { ...tableFlag }
   static override strict = true
 

@@ -11,6 +11,7 @@ import {
   ROUTING_STATES,
   type RoutingStatus,
   type ScrubStatus,
+  type WriteCapacity,
 } from '../../overview.ts'
 import { type Alert, type Metric, PEER_ROLES } from '../../peer.ts'
 import {
@@ -184,6 +185,19 @@ const condition = s.object<Condition>({
   instance: s.optional(s.string),
 })
 
+const writeCapacity = s.named('WriteCapacity', () =>
+  s.object<WriteCapacity>({
+    replicationFactorMin: s.doc(s.count, 'the default of the contacted peer, as is the maximum'),
+    replicationFactorMax: s.count,
+    requiredReplicas: s.doc(s.count, 'the minimum factor; for -1 two, unless there is only one peer'),
+    eligiblePeers: s.doc(
+      s.count,
+      'peers that are up and could take a replica; those that share an IPFS node count once',
+    ),
+    writers: s.optional(s.count, 'crdt only: trusted peers that are up and accept writes'),
+  }),
+)
+
 const clusterOverview = s.named('Overview', () =>
   s.object<ClusterOverview>({
     pins: s.doc(s.count, 'number of pins in the pinset'),
@@ -192,6 +206,8 @@ const clusterOverview = s.named('Overview', () =>
       s.bigint,
       'new content that fits at the default replication factors; absent if the free space is unknown',
     ),
+    largestPinBytes: s.optional(s.bigint, 'how much of `usable_bytes` fits in one pin'),
+    writes: s.optional(writeCapacity, 'what an upload needs, and how many peers could take it'),
     peers: s.list(peerOverview),
     conditions: s.optional(s.list(condition), 'what is wrong with the cluster now'),
   }),
