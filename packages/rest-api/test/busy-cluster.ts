@@ -287,7 +287,7 @@ export const busyCluster = async (): Promise<BusyCluster> => {
     },
     replicaHealth: async () => ({ underReplicated: 3, unavailable: 1 }),
     peerCheck: async () => PEER_CHECK,
-    peersCheck: async (peers) => ({ peers, stop: PEER_CHECK.stop, wipe: PEER_CHECK.wipe }),
+    peersCheck: async (peers: readonly string[]) => ({ peers, stop: PEER_CHECK.stop, wipe: PEER_CHECK.wipe }),
     async peerUndrain() {},
     async peerMaintenance() {},
     peerNames: () => [

@@ -30,7 +30,7 @@ const SORTED_MAX = 20_000
 export interface SurveyDeps {
   readonly state: StateReader
   readonly suspects: Suspects
-  readonly allocationCounts: Pick<AllocationCounts, 'list'>
+  readonly allocationCounts: AllocationCounts
   readonly probe: Pick<Probe, 'status'>
   readonly isExcused: (peer: PeerId, pin: Pin) => boolean
   readonly policy: ConsensusPolicy
