@@ -82,6 +82,9 @@ it('says when it is too late, and promises nothing', () => {
     status: peer.status && { ...peer.status, leader: undefined },
   }))
   expect(linesOf({ ...overview, peers })?.[1]).toBe('Writes have stopped: there is no leader')
+  expect(linesOf(cluster({ peers: 4, factor: 1, down: 2 }))?.[1]).toBe(
+    'Writes have stopped: only 2 of 4 voters can be reached',
+  )
 })
 
 it('guesses nothing about replicas that are not counted, but tells an empty cluster what to expect', () => {

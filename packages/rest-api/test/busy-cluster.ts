@@ -99,6 +99,7 @@ export const requestOf = ({ method, path, body }: Route): RawRequest => ({
     .replace('/names/:name', `/names/site?cid=${CID}`)
     .replace(':name', 'ping')
     .replace(/^\/replication(\/plan)?$/, method === 'POST' || path.endsWith('plan') ? '$&?factors=2-3' : '$&')
+    .replace('/peers/check', `$&?peers=${OTHER}`)
     .replace('/moves/limit', '/moves/limit?bytes-per-second=1')
     .replace(/^\/sites$/, method === 'GET' ? '$&' : `$&?host=example.org${method === 'POST' ? '&name=site' : ''}`)
     .replace('/sites/grants', '$&?host=example.org&account=acme')

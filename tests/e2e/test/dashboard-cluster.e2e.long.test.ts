@@ -182,7 +182,7 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
 
   it('shows the room for content that every peer stores, not the sum of the free space', async () => {
     await open('')
-    const shown = await page.getByText(/^[\d.]+ GB more fits$/).textContent()
+    const shown = await page.getByText(/^[\d.]+ GB more fits/).textContent()
     const { usableBytes, peers } = await api.overview()
     for (const { freeBytes = 0n } of peers) expect(usableBytes).toBeLessThan(freeBytes)
     expect(Number(shown?.split(' ')[0])).toBeCloseTo(Number(usableBytes) / 1e9, -1)

@@ -94,8 +94,10 @@ function ofWrites(overview: ClusterOverview, { requiredReplicas, eligiblePeers, 
     return { summary: 'What writes survive is unknown', detail: 'no peer reports the voters' }
   else {
     const up = votersUp(overview, quorum)
+    if (up < majorityOf(quorum))
+      return stopped(`only ${up} of ${count(quorum.voters.length, 'voter', 'voters')} can be reached`)
     const relays = dependsOnRelays(quorum) ? ' and their relays' : ''
-    const failures = Math.max(0, Math.min(quorum.failureTolerance, up - majorityOf(quorum)))
+    const failures = Math.min(quorum.failureTolerance, up - majorityOf(quorum))
     limits.unshift({
       failures,
       why: `the quorum needs ${majorityOf(quorum)} of the ${count(up, 'running voter', 'running voters')}${relays}`,
