@@ -22,6 +22,8 @@ export interface BlockDisk {
   /** Reads a block from disk. The returned bytes may be corrupt, unless `hashesReads` is set. */
   read(cid: CID, signal: AbortSignal): Promise<Uint8Array | ReadFailure>
   readonly hashesReads?: boolean
+  /** For a node that treats corrupt blocks as missing: whether it has found this one corrupt. */
+  wasCorrupt?(cid: CID): boolean
   /** Whether a block is stored, has no links to follow and is not known to be corrupt. It is not read. */
   hasLeaf?(cid: CID, isLeaf: boolean): Promise<boolean>
   /** Replaces corrupt or missing blocks with intact ones. Each block is written atomically. */
@@ -49,14 +51,15 @@ const FAILURE_MESSAGES: Readonly<Record<ReadFailure, string>> = {
 
 /** Returns a block's bytes, or its fault. A block whose hash cannot be verified counts as intact. */
 export async function inspect(
-  disk: Pick<BlockDisk, 'read' | 'hashesReads'>,
+  disk: Pick<BlockDisk, 'read' | 'hashesReads' | 'wasCorrupt'>,
   cid: CID,
   signal: AbortSignal,
 ): Promise<Uint8Array | BlockFault> {
   const found = await disk.read(cid, signal)
   if (typeof found !== 'string' && (disk.hashesReads || isIntact(cid, found))) return found
   const failure = typeof found === 'string' ? found : 'corrupt'
-  return { cid, isMissing: failure === 'missing', why: `block ${cid} ${FAILURE_MESSAGES[failure]}` }
+  const what = failure === 'missing' && disk.wasCorrupt?.(cid) ? 'is corrupt' : FAILURE_MESSAGES[failure]
+  return { cid, isMissing: failure === 'missing', why: `block ${cid} ${what}` }
 }
 
 /** Whether the data matches the CID's hash. Also returns true if the hash function is unknown and cannot be checked. */

@@ -182,7 +182,8 @@ export const connectorSuite = (
       for (const cid of [root, leaves[1]?.cid ?? '']) {
         await damage(cid)
         expect(await failure(a.blockGet(cid, { isOffline: true }))).toMatchObject({ code: 'CONTENT_NOT_HERE' })
-        expect((await a.readBack?.(recursive(root), { isWhole: true }))?.bad).toBe(1)
+        const found = await a.readBack?.(recursive(root), { isWhole: true })
+        expect(found).toMatchObject({ bad: 1, why: expect.not.stringContaining('missing') })
         const copiesOf = copiesFrom(blocks)
         expect(await a.readBack?.(recursive(root), { isWhole: true, copiesOf })).toMatchObject({ repaired: 1, bad: 0 })
         expect(await a.readBack?.(recursive(root), { isWhole: true })).toMatchObject({ blocks: 4, repaired: 0, bad: 0 })

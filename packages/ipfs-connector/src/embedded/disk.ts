@@ -20,6 +20,7 @@ export const diskOf = (repo: Repo, exchange: Exchange, clock: Clock, onMissing: 
   clock,
   read: async (cid) => (await repo.get(keyOf(cid), 'hash')) ?? onMissing().then(() => 'missing' as const),
   hashesReads: true,
+  wasCorrupt: (cid) => repo.isCorrupt(keyOf(cid)),
   hasLeaf: async (cid, isLeaf) => (await leafBytes(repo, cid, keyOf(cid), isLeaf)) !== undefined,
   async replace(blocks) {
     const { outset } = repo

@@ -155,6 +155,10 @@ export class Repo {
     return this.#store.hasCorruptBlocks
   }
 
+  isCorrupt(key: BlockKey): boolean {
+    return this.#store.isCorrupt(key)
+  }
+
   /** Read it before an operation first stores or looks for a block, and pass it to `sync` or `putPin`. */
   get outset(): Outset {
     return { epoch: this.#epoch, soundness: this.#soundness, lastLoss: this.#store.lastLoss }

@@ -118,6 +118,10 @@ export class BlockStore {
     return this.#corrupt.size > 0
   }
 
+  isCorrupt(key: BlockKey): boolean {
+    return this.#corrupt.has(key)
+  }
+
   /** See `Repo.mayHaveLostBlocks`. */
   async mayHaveLostBlocks(): Promise<boolean> {
     if (this.hasCorruptBlocks) return true
