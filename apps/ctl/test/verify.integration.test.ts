@@ -1,5 +1,6 @@
 import { type PinsetCheck, pinOf } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
+import { checkText } from '../src/format/check.ts'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
 
@@ -26,7 +27,7 @@ it('verify reports the faults of each peer and exits with an error', async () =>
   const { code, stdout } = await runProgram(['-l', host, 'verify', '--full'])
   expect(code).toBe(1)
   expect(stdout.split('\n').slice(1)).toEqual([
-    'one: 1,200 pins (3 still being pinned), 1 block read back (262 kB): 6 faults, being repaired; 3 pins not checked',
+    'one: 1,200 pins (3 still being pinned), 1 block read back (262 kB): 6 faults; 3 pins not checked',
     `  > ${A} | a: a block is missing`,
     '      damaged: /x/1.jpg',
     '      damaged: /a\\nb',
@@ -35,6 +36,18 @@ it('verify reports the faults of each peer and exits with an error', async () =>
     'two: 1,200 pins, 1 block read back (262 kB): ERROR: no',
     '',
   ])
+})
+
+it.each([
+  [[true, true], 0, '2 faults, being repaired\n'],
+  [[true], 5, '6 faults, at least 1 being repaired\n'],
+  [[true, false], 0, '2 faults, 1 being repaired, 1 with no intact replica\n'],
+  [[false], 0, '1 fault, with no intact replica\n'],
+])('verify promises a repair only where a copy exists: %j and %i more', (copies, more, outcome) => {
+  const faults = copies.map((hasCopy) => ({ cid: A, name: '', why: 'a block is corrupt', hasCopy }))
+  const text = checkText({ ...INTACT, faults, more })
+  expect(text).toContain(outcome)
+  expect(text.includes('add the content again')).toBe(copies.includes(false))
 })
 
 const INTACT: PinsetCheck = {

@@ -35,7 +35,7 @@ function outcomeOf(check: PinsetCheck): string {
   const unchecked = check.pending + (check.notChecked?.count ?? 0)
   const faults =
     [
-      found > 0 && `${count(found, 'fault')}, being repaired`,
+      found > 0 && `${count(found, 'fault')}${outlookOf(check)}`,
       check.malformed && count(check.malformed.count, 'malformed pin'),
     ]
       .filter(Boolean)
@@ -43,12 +43,27 @@ function outcomeOf(check: PinsetCheck): string {
   return unchecked === 0 ? faults : `${faults}; ${count(unchecked, 'pin')} not checked`
 }
 
+/** Only the listed faults say whether a replica is left, and none do if the contacted peer has an earlier release. */
+function outlookOf({ faults, more }: PinsetCheck): string {
+  const having = (wanted: boolean) => faults.filter(({ hasCopy }) => hasCopy === wanted).length
+  const part = (n: number, what: string) => {
+    if (n === 0) return ''
+    return n === faults.length + more
+      ? `, ${what}`
+      : `, ${more > 0 ? 'at least ' : ''}${n.toLocaleString('en')} ${what}`
+  }
+  return part(having(true), 'being repaired') + part(having(false), 'with no intact replica')
+}
+
+const NO_COPY = 'no reachable peer has an intact replica: start a peer that has one, or add the content again'
+
 const pinLines = (mark: string, pins: readonly PinFault[], more: number, state = 'damaged'): string[] => [
-  ...pins.flatMap(({ cid, name, why, files = [], hasMoreFiles }) => [
+  ...pins.flatMap(({ cid, name, why, files = [], hasMoreFiles, hasCopy }) => [
     `  ${mark} ${cid}${name === '' ? '' : ` | ${name}`}: ${why}`,
     // The root alone says nothing new.
     ...files.filter((path) => path !== '/').map((path) => `      ${state}: ${path}`),
     ...(hasMoreFiles ? ['      and more files'] : []),
+    ...(hasCopy === false ? [`      ${NO_COPY}`] : []),
   ]),
   ...(more === 0 ? [] : [`  ${mark} and ${more.toLocaleString('en')} more`]),
 ]

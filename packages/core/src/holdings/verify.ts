@@ -28,6 +28,7 @@ import { CidSet } from '@cluster/pinset'
 import type { ControlledTracker, ReplicaChecker } from '@cluster/replica'
 import { callAll, pause } from '@cluster/runtime'
 import type { OwnIdentity, PeerNames } from '../membership/peers/index.ts'
+import { confirmedOf } from './observed.ts'
 import type { Holdings } from './service.ts'
 import { countOf } from './verdicts.ts'
 
@@ -58,8 +59,10 @@ const TIMEOUT_MS = 7 * 24 * 60 * 60 * 1_000
 /** How long a check waits in total for the pins that were being fetched when it started. */
 const SETTLE_MS = 10_000
 const SETTLE_POLL_MS = 250
+/** How long a pin without a replica has to get one back, as it does if only its pin in IPFS was missing. */
+const QUICK_REPAIR_MS = 2_000
 
-/** Makes all peers verify their pins concurrently. Yields one result per peer, as the replies arrive. */
+/** Makes all peers verify their pins concurrently. Yields one result per peer. */
 export async function* verifyAll(
   deps: VerifyDeps,
   { local = false, signal, ...wanted }: VerifyOptions & AbortOptions = {},
@@ -96,9 +99,15 @@ export async function* verifyAll(
   if (countsReplicas) for await (const pins of state.list(to)) for (const pin of pins) existing.add(pin.cid)
   const count = () => countAmong(deps, existing, to)
   let [left, isClean] = [peers.length, true]
-  for await (const reply of callAll(peers, call, options)) {
-    signal?.throwIfAborted()
-    const check = 'value' in reply ? reply.value : failedCheck(reply.peer, reply.error)
+  async function* replies(): AsyncIterable<PinsetCheck> {
+    for await (const reply of callAll(peers, call, options)) {
+      signal?.throwIfAborted()
+      yield 'value' in reply ? reply.value : failedCheck(reply.peer, reply.error)
+    }
+  }
+  // Another peer may be about to find its replica damaged too. But a full check can keep it busy for days.
+  const waitsForAll = cid !== undefined || wanted.isWhole !== true
+  for await (const check of withCopies(deps, replies(), { waitsForAll, ...to })) {
     isClean &&= check.error === '' && check.faults.length + check.pending === 0
     try {
       if (--left === 0 && countsReplicas)
@@ -110,14 +119,50 @@ export async function* verifyAll(
   }
 }
 
+/** Passes results on, and says of each fault whether a replica is left to repair it from. */
+async function* withCopies(
+  deps: VerifyDeps,
+  checks: AsyncIterable<PinsetCheck>,
+  { waitsForAll, ...options }: { readonly waitsForAll: boolean } & AbortOptions,
+): AsyncIterable<PinsetCheck> {
+  const faulty: PinsetCheck[] = []
+  const judge = async (all: readonly PinsetCheck[]): Promise<readonly PinsetCheck[]> => {
+    const cids = new Set(all.flatMap(({ faults }) => faults.map(({ cid }) => cid)))
+    const read = () => unavailableAmong(deps, cids, options)
+    // A failed survey must not hide the faults.
+    const lost = await settler(deps.clock, QUICK_REPAIR_MS)(read, ({ size }) => size > 0).catch(() => undefined)
+    options.signal?.throwIfAborted()
+    if (lost === undefined) return all
+    return all.map((check) => ({
+      ...check,
+      faults: check.faults.map((fault) => ({ ...fault, hasCopy: !lost.has(fault.cid) })),
+    }))
+  }
+  for await (const check of checks) {
+    if (check.faults.length === 0) yield check
+    else if (waitsForAll) faulty.push(check)
+    else yield* await judge([check])
+  }
+  if (faulty.length > 0) yield* await judge(faulty)
+}
+
+async function unavailableAmong(deps: VerifyDeps, cids: ReadonlySet<CidText>, options: AbortOptions) {
+  using survey = await deps.holdings.survey(options)
+  const found = new Set<CidText>()
+  for await (const chunk of survey.exceptions())
+    for (const observed of chunk)
+      if (cids.has(observed.pin.cid) && confirmedOf(observed) === 0) found.add(observed.pin.cid)
+  return found
+}
+
 /** Returns a function that repeats `read` while its result is pending. All its calls share one time limit. */
-function settler(clock: Clock) {
+function settler(clock: Clock, limitMs = SETTLE_MS) {
   let end: number | undefined
   return async <T>(read: () => Promise<T>, isPending: (value: T) => boolean): Promise<T> => {
     for (;;) {
       const value = await read()
       if (!isPending(value)) return value
-      end ??= clock.monotonic() + SETTLE_MS
+      end ??= clock.monotonic() + limitMs
       if (clock.monotonic() >= end) return value
       await pause(clock, SETTLE_POLL_MS)
     }

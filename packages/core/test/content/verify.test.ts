@@ -1,4 +1,5 @@
 import { type PinsetCheck, PinType, pinOf, TrackerStatus } from '@cluster/interface'
+import { pause } from '@cluster/runtime'
 import { settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
 import { SAMPLE_INTERVAL_MS } from '../../../replica/src/blocks/check/sampler.ts'
@@ -81,7 +82,9 @@ describe('comparing the pinset with what IPFS holds', () => {
     await pinned(2)
     world.peer(1).ipfs.pinned.delete(a)
     const [, second] = await verified()
-    expect(second?.faults).toEqual([{ cid: a, name: `name of ${a}`, why: expect.stringContaining('should be pinned') }])
+    expect(second?.faults).toEqual([
+      { cid: a, name: `name of ${a}`, why: expect.stringContaining('should be pinned'), hasCopy: true },
+    ])
     await settle()
     expect(await statusOn(1)).toBe(TrackerStatus.pinned)
   })
@@ -91,10 +94,24 @@ describe('comparing the pinset with what IPFS holds', () => {
     world.peer(1).ipfs.lost.add(a)
     const [first, second] = await verified()
     expect(first?.faults).toEqual([])
-    expect(second?.faults).toMatchObject([{ cid: a, why: `block ${a} is missing` }])
+    expect(second?.faults).toMatchObject([{ cid: a, why: `block ${a} is missing`, hasCopy: true }])
     await settle()
     expect(world.peer(1).ipfs.lost.size).toBe(0)
     expect((await verified())[1]?.faults).toEqual([])
+  })
+
+  it('promises no repair if a slower peer finds its replica damaged too', async () => {
+    await pinned(2)
+    for (const { ipfs } of world.peers.values()) ipfs.lost.add(a)
+    const { ipfs } = world.peer(1)
+    const readBack = ipfs.readBack.bind(ipfs)
+    ipfs.readBack = async (pin, options) => {
+      ipfs.readBack = readBack
+      await pause(world.clock, 3_000)
+      return readBack(pin, options)
+    }
+    const lost = { faults: [{ cid: a, hasCopy: false }] }
+    expect(await verified()).toMatchObject([lost, lost])
   })
 
   it('does not report a pin as pinned while no peer has its blocks, until a holder returns', async () => {

@@ -128,10 +128,12 @@ export const PinPeers = (props: Pick<PinExplanation, 'pin' | 'peers'> & { inMain
 }
 
 function findingOf({ peer, peername, faults, error, malformed, notChecked, pending }: PinsetCheck) {
-  const { fault, incomplete, pending: isPinning } = pinTexts.verify
+  const { fault, repairing, noCopy, incomplete, pending: isPinning } = pinTexts.verify
   const name = peerName(peer, peername)
   const why = error || notChecked?.examples[0]?.why
-  if (faults.length > 0) return { summary: fault(name), error: faults.map(({ why }) => why).join('\n') }
+  const isLost = faults.some(({ hasCopy }) => hasCopy === false)
+  const damage = isLost ? noCopy : faults.every(({ hasCopy }) => hasCopy) ? repairing : fault
+  if (faults.length > 0) return { summary: damage(name), error: faults.map(({ why }) => why).join('\n') }
   if (malformed) return { summary: pinTexts.verify.malformed(name), error: malformed.examples[0]?.why ?? '' }
   if (why) return { summary: incomplete(name), error: why }
   return pending > 0 ? { summary: isPinning(name), error: '' } : undefined

@@ -68,7 +68,10 @@ export const pinTexts = {
     title: 'Verification',
     intact: (n: number, size: string) => `Intact on ${count(n, 'peer', 'peers')}: ${size} read.`,
     none: 'No replica was confirmed to be intact.',
-    fault: (name: string) => `${name} found damage, and is repairing it.`,
+    fault: (name: string) => `${name} found damage.`,
+    repairing: (name: string) => `${name} found damage, and is repairing it.`,
+    noCopy: (name: string) =>
+      `${name} found damage, and no reachable peer has an intact replica. Start a peer that has one, or add the content again.`,
     malformed: (name: string) => `${name} found malformed files.`,
     pending: (name: string) => `${name} is still pinning it.`,
     incomplete: (name: string) => `${name} could not be checked completely.`,

@@ -64,6 +64,10 @@ const pinFault = s.struct({
     'up to 20 damaged files and directories, as paths within the pin; only from verify',
   ),
   hasMoreFiles: s.optional(s.boolean, 'true if `files` is incomplete'),
+  hasCopy: s.optional(
+    s.boolean,
+    'whether a reachable peer has a confirmed replica, from which the pin is repaired; only from verify',
+  ),
 })
 /** What is wrong with a pin on one peer. */
 export interface PinFault extends s.Infer<typeof pinFault> {}
