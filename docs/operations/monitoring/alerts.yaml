@@ -240,7 +240,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }}: A peer has found missing or corrupt blocks in the last 24 hours, and repairs them by itself."
+          summary: "{{ $labels.instance }}: A peer has found missing or corrupt blocks in the last 24 hours, and repairs those of which another peer has a copy."
           description: "Check `dmesg` and the disk's SMART data. If the disk is failing, drain the peer: see docs/operations/failures.md#draining-a-peer."
           runbook_url: docs/operations/runbook.md#clusterblockscorrupt
       - alert: ClusterScrubBehind

@@ -180,3 +180,19 @@ test('a trusted crdt peer is unreachable until it is retired, even if the overvi
   const sync = { state: 'synced', heads: 1, height: 9, missingNodes: 0, absentPeers: ['c'] } as const
   expect(titles(cluster(peer('a', { status: status && { ...status, sync } })))).toEqual(['c is unreachable'])
 })
+
+test('the advice for unavailable pins is to start a peer only if one is down', () => {
+  const replicas = { underReplicated: 1, unavailable: 1 }
+  const fixOf = (other: PeerOverview) => findingsOf({ ...cluster(peer('a'), other), replicas }, NOW)[0]?.fix
+  expect(fixOf(peer('b'))).toMatch(/^All peers are up.*add it again/)
+  for (const down of [unreachable, { ...unreachable, state: 'maintenance' as const }, { ipfsError: 'refused' }])
+    expect(fixOf(peer('b', down))).toContain('Start a peer')
+})
+
+test('a removed peer does not advise a disaster recovery', () => {
+  const { status } = peer('a')
+  const removed = peer('a', { status: status && { ...status, ready: false, role: 'outsider', leader: undefined } })
+  const [first] = findingsOf(cluster(removed), NOW)
+  expect(first?.title).toContain('a is not a member')
+  expect(first?.fix).not.toContain('majority-lost')
+})

@@ -13,8 +13,7 @@ import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { ClusterSettings, ConsensusPolicy } from '@cluster/peer-kit'
 import { Cached } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
-import type { Capacity, ControlledTracker } from '@cluster/replica'
-import { type Space, spaceOf } from '@cluster/replica'
+import type { Capacity, ControlledTracker, Space } from '@cluster/replica'
 import { within } from '@cluster/runtime'
 import type { HostInfo, OwnIdentity } from '../membership/peers/index.ts'
 
@@ -27,8 +26,8 @@ export interface OwnOverviewDeps {
   readonly policy: Pick<ConsensusPolicy, 'sync'>
   readonly identity: OwnIdentity
   readonly tracker: Pick<ControlledTracker, 'work'>
-  readonly ipfs: Pick<IpfsPort, 'repoStat' | 'workingSpace' | 'refusesStrangers'>
-  readonly capacity: Pick<Capacity, 'own'>
+  readonly ipfs: Pick<IpfsPort, 'refusesStrangers'>
+  readonly capacity: Pick<Capacity, 'own' | 'measure'>
   readonly host: Pick<HostInfo, 'dashboards'>
   readonly settings: Pick<ClusterSettings, 'replicationFactorMin' | 'replicationFactorMax'>
   readonly healthFacts?: ((replication: Factors) => Promise<Partial<PeerHealthFacts>>) | undefined
@@ -54,11 +53,11 @@ export class OwnOverview {
   #facts: Partial<PeerHealthFacts> | undefined
 
   constructor(deps: OwnOverviewDeps, alerts: () => readonly Alert[]) {
-    const { tracker, ipfs, healthFacts, settings, clock } = deps
+    const { tracker, capacity, healthFacts, settings, clock } = deps
     this.#deps = deps
     this.#alerts = alerts
     this.#work = new Cached(clock, WORK_TTL_MS, () => tracker.work())
-    this.#space = new Cached(clock, SPACE_TTL_MS, () => spaceOf({ ipfs }, undefined, {}))
+    this.#space = new Cached(clock, SPACE_TTL_MS, () => capacity.measure({}))
     this.#refreshFacts = new Cached(clock, 0, async () => {
       this.#facts = await healthFacts?.({ min: settings.replicationFactorMin, max: settings.replicationFactorMax })
     })
@@ -69,8 +68,8 @@ export class OwnOverview {
     const withTimeout = <T>(call: (to: AbortOptions) => Promise<T>) => within(clock, TIMEOUT_MS, options, call)
     const [ipfsError, measured, work, isLagging] = await Promise.all([
       withTimeout(() => identity.ipfsIdentity()).then(({ error }) => error, errorText),
-      // Prefer the disk informer's measurement, which accounts for free disk space and decides whether the peer is
-      // full. That measurement does not exist if the informer's metric is `reposize`.
+      // Prefer the disk informer's measurement, which decides whether the peer is full. It does not exist before the
+      // peer is ready, or if the informer's metric is `reposize`.
       capacity.own.space ?? withTimeout(() => this.#space.get()).catch(() => undefined),
       // This reads the disk, whose failure must not hide the other facts.
       this.#work.get().catch(() => undefined),

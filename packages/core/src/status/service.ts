@@ -152,8 +152,15 @@ export class StatusService {
     return explainHere(this.#deps, cid, options)
   }
 
-  overview(options?: AbortOptions): Promise<ClusterOverview> {
-    return this.#overview.all(this.ofPeer(), this.health.confirming, options)
+  async overview(options?: AbortOptions): Promise<ClusterOverview> {
+    const { confirming } = this.health
+    const overview = await this.#overview.all(this.ofPeer(), confirming, options)
+    if (!overview.peers.some(({ peer, error, ipfsError }) => error + ipfsError !== '' && confirming.includes(peer)))
+      return overview
+    // The count is from before a peer went down, so it cannot vouch for the replicas. Its faults remain faults.
+    this.health.soon()
+    const { replicas, ...uncounted } = overview
+    return replicas?.underReplicated ? overview : uncounted
   }
 
   overviewHere(options?: AbortOptions): Promise<PeerOverview> {

@@ -1,5 +1,5 @@
 import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
-import { settle } from '@cluster/testkit'
+import { eventually, settle } from '@cluster/testkit'
 import { afterEach, expect, it } from 'vitest'
 import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
@@ -97,4 +97,34 @@ it('says that nothing fits while no pin can be allocated, and names the cause', 
       { name: 'ClusterCannotAllocate', summary: expect.stringContaining('peer1: no valid metric tag:group') },
     ],
   })
+})
+
+it('does not vouch for the replicas with a count from before a peer went down', async () => {
+  world = await World.start(3)
+  const replicas = async () => (await world.run(world.first.cluster.overview())).replicas
+  await world.first.cluster.pin(pinOf(cidOf('a'), { replicationFactorMin: 3, replicationFactorMax: 3 }))
+  await world.clock.advance(61_000)
+  expect(await replicas()).toMatchObject({ underReplicated: 0 })
+  world.crash(2)
+  expect(await replicas()).toBeUndefined()
+  await world.clock.advance(2_000)
+  expect(await replicas()).toMatchObject({ underReplicated: 1 })
+})
+
+it('reports the free space of the disk, not the storage limit, before the peer is ready', async () => {
+  world = await World.start(1)
+  const quorum = Promise.withResolvers<void>()
+  const provider = world.provider.bind(world)
+  world.provider = (id, options) => provider(id, { ...options, ready: quorum.promise })
+  const joined = world.join({
+    async prepare({ ipfs }) {
+      Object.assign(ipfs, { freeBytes: async () => 500n })
+      return {}
+    },
+  })
+  await eventually(() => expect(world.members).toHaveLength(2))
+  const { peers } = await world.run(world.peer(1).cluster.overview())
+  expect(peers[1]).toMatchObject({ freeBytes: 500n })
+  quorum.resolve()
+  await joined
 })

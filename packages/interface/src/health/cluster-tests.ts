@@ -30,6 +30,14 @@ export function peersDown(facts: HealthFacts): Result {
 export function noLeader(facts: HealthFacts): Result {
   const isLacking = lacksLeader(facts)
   if (!isLacking) return isLacking === undefined ? undefined : []
+  const reporting = facts.peers.filter(({ status }) => status !== undefined)
+  // A peer outside the cluster cannot tell whether that has a leader.
+  if (reporting.every(({ status }) => status?.role === 'outsider')) {
+    const summary = `${listOf(reporting.map(({ peer }) => nameIn(facts, peer)))} is not a member of a cluster, and knows no leader`
+    const fix =
+      'If it was removed, use another peer. Otherwise `ipfs-cluster-service status` shows what it is waiting for.'
+    return [{ summary, fix }]
+  }
   const voters = quorumOf(facts)?.voters.length ?? facts.peers.length
   const fix = `A quorum of ${Math.floor(voters / 2) + 1} of ${voters} voters must be running and able to reach each other. If they are lost for good, follow docs/operations/majority-lost.md.`
   return [{ summary: 'No leader: the cluster cannot accept writes', fix }]

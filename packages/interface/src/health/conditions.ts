@@ -165,7 +165,14 @@ const TABLE = {
     alert: 'pins_unavailable',
     meaning: 'Some pins have no confirmed replica. New pins that make progress do not count.',
     fix: 'No reachable peer holds the pins that `ipfs-cluster-ctl status --unavailable` lists. Start a peer that had them, or see why they stall: `ipfs-cluster-ctl pin explain CID`.',
-    test: ({ replicas }) => pinsThatAre('unavailable', replicas && replicas.unavailable - (replicas.unfetched ?? 0)),
+    test(facts) {
+      const { replicas, peers } = facts
+      const found = pinsThatAre('unavailable', replicas && replicas.unavailable - (replicas.unfetched ?? 0))
+      const areAllUp = peers.every(({ error, ipfsError }) => error + ipfsError === '') && peersDown(facts)?.length === 0
+      const fix =
+        'All peers are up, but none has an intact replica of the pins that `ipfs-cluster-ctl status --unavailable` lists. `ipfs-cluster-ctl pin explain CID` says why. If the content is lost, add it again.'
+      return areAllUp ? found?.map((each) => ({ ...each, fix })) : found
+    },
   },
   ClusterPinsScarce: {
     severity: 'warning',
@@ -258,7 +265,8 @@ const TABLE = {
   ClusterBlocksCorrupt: {
     severity: 'warning',
     scope: 'peer',
-    meaning: 'A peer has found missing or corrupt blocks in the last 24 hours, and repairs them by itself.',
+    meaning:
+      'A peer has found missing or corrupt blocks in the last 24 hours, and repairs those of which another peer has a copy.',
     fix: "Check `dmesg` and the disk's SMART data. If the disk is failing, drain the peer: see docs/operations/failures.md#draining-a-peer.",
     ...onAlert('corrupt_blocks', (name) => `${name} has lost blocks`),
   },

@@ -6,7 +6,7 @@ import { OwnSpace, type OwnSpaceDeps } from './own-space.ts'
 import { RoomGauge } from './room-gauge.ts'
 import { SizeService, type SizeServiceDeps } from './size-service.ts'
 import { MemorySizeStore, type SizeStore } from './size-store.ts'
-import type { Space, SpaceDeps } from './space.ts'
+import { type Space, type SpaceDeps, spaceOf } from './space.ts'
 import { SpaceGuard } from './space-guard.ts'
 import { assertStateRoom, type StateDisk } from './state-disk.ts'
 import { UploadRoom } from './upload-room.ts'
@@ -37,6 +37,8 @@ export class Capacity {
   readonly assertStateRoom: () => void
   readonly uploads: UploadRoom
   readonly garbage: Garbage
+  /** Measures the repository and its disk, as the disk informer does. */
+  readonly measure: (options: AbortOptions) => Promise<Space>
   readonly #gauge: RoomGauge
   readonly #guard: SpaceGuard
   readonly #writes: WriteWatch
@@ -62,6 +64,7 @@ export class Capacity {
     this.assertStateRoom = () => assertStateRoom({ self, stateDisk })
     this.own.stateDiskHas(stateDisk?.shortage)
     stateDisk?.onChange(() => this.own.stateDiskHas(stateDisk.shortage))
+    this.measure = (options) => spaceOf({ ipfs, freeBytes: deps.freeBytes }, config?.reserve_bytes, options)
     this.#gauge = new RoomGauge({ ipfs, freeBytes: deps.freeBytes, reserveBytes: config?.reserve_bytes, clock, logger })
     this.#writes = new WriteWatch({ ipfs, onChange: (why) => this.own.readOnly(why), clock, logger })
     const note = () => {
