@@ -127,7 +127,7 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
     await see('No fault was found on 3 peers.')
     await see(`${PINS} pins, ${PINS} blocks read`)
     await collectGarbage()
-    await see(/Removed [1-9]\d* blocks? on 3 peers, which freed [\d.]+ k?B/)
+    await see(/Removed [1-9]\d* blocks? \([\d.]+ k?B\) on 3 peers/)
   })
 
   it('does not take a truncated garbage collection for a complete one', async () => {
@@ -289,7 +289,7 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
     for (const text of ['The backup is complete: 1 pin', 'No fault was found on 1 peer', 'Nothing to move.'])
       await see(text)
     await collectGarbage()
-    await see(/Removed \d+ blocks? on 1 peer/)
+    await see(/Removed \d+ blocks? \(.+\) on 1 peer/)
   })
 
   it('throws no errors in the page', () => expect(errors).toEqual([]))

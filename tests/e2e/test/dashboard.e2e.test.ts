@@ -365,7 +365,7 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     await press('Remove')
     await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()
     for (const text of ['3 pins cannot move', 'no peer has room', 'Waiting for: a quorum']) await see(text)
-    await page.locator('.notice', { hasText: 'updates were interrupted' }).waitFor()
+    await page.locator('dialog [role=alert]', { hasText: 'updates were interrupted' }).waitFor()
     expect(await violations()).toEqual([])
     await page.keyboard.press('Escape')
     await page.unrouteAll({ behavior: 'wait' })

@@ -66,6 +66,7 @@ export const Activity = () => {
           {latest().map((seen) => {
             const { change } = seen
             const [time, cid] = [timeOf(seen), cidOf(change)]
+            const kind = seen.isUpdate ? 'update' : change.type
             const name = (change.type === 'pin' && change.pin.name) || details.get(seen)?.name
             return (
               <li key={`${change.type} ${cid}`}>
@@ -73,7 +74,7 @@ export const Activity = () => {
                   texts.change.replaced
                 ) : (
                   <>
-                    <Badge level={change.type === 'pin' ? 'ok' : 'none'}>{texts.change[change.type]}</Badge>
+                    <Badge level={kind === 'pin' ? 'ok' : 'none'}>{texts.change[kind]}</Badge>
                     <a href={to(['pins', cid])}>{name || short(cid, 12, 8)}</a>
                   </>
                 )}

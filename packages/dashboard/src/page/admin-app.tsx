@@ -1,5 +1,5 @@
 import type { ClusterOverview, PeerInfo } from '@cluster/interface'
-import { useEffect } from 'preact/hooks'
+import { useEffect, useRef } from 'preact/hooks'
 import { peerName } from '../format.ts'
 import { AccountPage } from './accounts/account.tsx'
 import { AccountsPage } from './accounts/accounts.tsx'
@@ -17,9 +17,10 @@ import { PinPage } from './pin.tsx'
 import { PinsPage } from './pins.tsx'
 import { usePolled } from './poll.ts'
 import { route } from './route.ts'
-import { server } from './server.ts'
+import { isUnreachable, server } from './server.ts'
 import { PublicPage } from './sharing/public.tsx'
 import { type NavItem, Shell } from './shell.tsx'
+import { IsCurrent } from './staleness.tsx'
 import { texts } from './texts.ts'
 import { ToolsPage } from './tools/tools.tsx'
 
@@ -78,9 +79,27 @@ const Page = ({ overview, self, hasBuckets }: PageProps) => {
   }
 }
 
+/**
+ * A peer that has been removed knows neither the cluster's state nor its members. So the last overview that it gave as
+ * a member is kept, which says where the other dashboards are.
+ */
+function useOverview() {
+  const asMember = useRef<{ overview: ClusterOverview; at: number } | undefined>(undefined)
+  return usePolled(async (signal): Promise<{ overview: ClusterOverview; removedAt?: number }> => {
+    const overview = await server.overview({ signal })
+    // Asked second, so that the overview of a removed peer is never taken for that of a member.
+    const { role } = await server.ready({ signal })
+    const last = asMember.current
+    if (role !== 'outsider') asMember.current = { overview, at: Date.now() }
+    else if (last !== undefined) return { overview: last.overview, removedAt: last.at }
+    return { overview }
+  }, OVERVIEW_MS)
+}
+
 /** The dashboard of an administrator. It stays mounted until the page is reloaded. */
 export const AdminApp = () => {
-  const { value: overview, error } = usePolled((signal) => server.overview({ signal }), OVERVIEW_MS)
+  const { value, error, isStale } = useOverview()
+  const { overview, removedAt } = value ?? {}
   const { value: self } = usePolled((signal) => server.id({ signal }), 60_000)
   const hasBuckets = useHasBuckets()
   const current = PAGES.find(({ path }) => path[0] === route.value.path[0])
@@ -92,11 +111,14 @@ export const AdminApp = () => {
         current={current}
         note={self && texts.connection.servedBy(peerName(self.id, self.peername))}
         failover={overview && <Failover overview={overview} self={self?.id} />}
+        removedAt={removedAt}
       >
         {overview === undefined ? (
           <Pending error={error} />
         ) : (
-          <Page overview={overview} self={self} hasBuckets={hasBuckets} />
+          <IsCurrent.Provider value={!isStale && !isUnreachable.value && removedAt === undefined}>
+            <Page overview={overview} self={self} hasBuckets={hasBuckets} />
+          </IsCurrent.Provider>
         )}
       </Shell>
     </PeerNames.Provider>

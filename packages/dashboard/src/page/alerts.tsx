@@ -3,6 +3,7 @@ import { CONDITIONS } from '@cluster/interface/health'
 import { ago, peerName } from '../format.ts'
 import { Empty, Panel } from './components.tsx'
 import { Message } from './message.tsx'
+import { Pending } from './pending.tsx'
 import { usePolled } from './poll.ts'
 import { server } from './server.ts'
 import { texts } from './texts.ts'
@@ -33,11 +34,13 @@ function eventsOf(alerts: readonly Alert[]): readonly Alert[] {
 }
 
 export const Alerts = ({ overview }: { overview: ClusterOverview }) => {
-  const { value = [] } = usePolled((signal) => server.alerts({ signal }), 15_000)
-  const events = eventsOf(value)
+  const { value, error } = usePolled((signal) => server.alerts({ signal }), 15_000)
+  const events = eventsOf(value ?? [])
   return (
     <Panel title={t.title}>
-      {events.length === 0 ? (
+      {value === undefined ? (
+        <Pending error={error} />
+      ) : events.length === 0 ? (
         <Empty>{t.none}</Empty>
       ) : (
         <ul class="feed alerts">

@@ -10,10 +10,20 @@ import { setViewer, viewer } from './viewer.ts'
 
 const VIEWER_MS = 5_000
 
+async function askWho(signal: AbortSignal): Promise<{ readonly isSuspended: boolean }> {
+  try {
+    setViewer(await server.whoAmI({ signal }))
+    return { isSuspended: false }
+  } catch (err) {
+    if (isSuspension(err)) return { isSuspended: true }
+    throw err
+  }
+}
+
 const Frame = () => {
-  const { error, refresh } = usePolled((signal) => server.whoAmI({ signal }).then(setViewer), VIEWER_MS)
+  const { value, error, refresh } = usePolled(askWho, VIEWER_MS)
   const { isAdministrator, account } = viewer.value ?? {}
-  if (isSuspension(error)) return <Suspended />
+  if (value?.isSuspended) return <Suspended />
   if (isAdministrator) return <AdminApp />
   if (account !== undefined) return <AccountApp account={account} onChange={refresh} />
   return (

@@ -14,8 +14,8 @@ import { SORTED_MAX } from './pin-source.ts'
 import { needsLogin, server } from './server.ts'
 
 /** When a pinset change was made, if that is known. For a new pin, this is the timestamp of the pin. */
-export const timeOf = ({ change, seenAt }: SeenChange): number | undefined =>
-  change.type === 'pin' && change.pin.timestamp !== undefined ? millisOf(change.pin.timestamp) : seenAt
+export const timeOf = ({ change, seenAt, isUpdate }: SeenChange): number | undefined =>
+  change.type === 'pin' && !isUpdate && change.pin.timestamp !== undefined ? millisOf(change.pin.timestamp) : seenAt
 
 /** How many earlier pinset changes are shown, in addition to those that happen while the page is open. */
 const BACKFILL = 12

@@ -30,9 +30,11 @@ function useProgress<T>(
   const [control] = useState(() => new AbortController())
   const [progress, setProgress] = useState<T | undefined>(undefined)
   const [phase, setPhase] = useState<'idle' | 'watching' | 'done'>('idle')
+  const [error, setError] = useState<unknown>(undefined)
   useEffect(() => () => control.abort(), [control])
   const start = async () => {
     setPhase('watching')
+    setError(undefined)
     let last: T | undefined
     try {
       for await (last of open(control.signal)) setProgress(last)
@@ -41,11 +43,22 @@ function useProgress<T>(
       notify({ text: done(last) })
     } catch (err) {
       setPhase('idle')
-      if (!control.signal.aborted) throw err
+      setError(err)
     }
   }
-  return { progress, phase, start }
+  return { progress, phase, error, start }
 }
+
+/** A notice would be behind the modal dialog. */
+const Failure = ({ error }: { error: unknown }) =>
+  error === undefined ? null : <ErrorMessage class="plan bad" role="alert" error={error} />
+
+/** Pins that no other peer can take block a drain or a removal. */
+const Summary = ({ text, short }: { text: string; short: number }) => (
+  <p class={short > 0 ? 'plan bad' : 'plan'} role="status">
+    <Message text={text} />
+  </p>
+)
 
 /** Previews what will happen to a peer's pins (a dry run). */
 const Plan = ({ peer }: { peer: string }) => {
@@ -53,12 +66,8 @@ const Plan = ({ peer }: { peer: string }) => {
     Array.fromAsync(longRunningClient.peerDrain(peer, { isDryRun: true, signal }))
   const { value, error } = useOnce(request, peer)
   const plan = value?.at(-1)
-  if (error !== undefined) return <ErrorMessage class="plan bad" role="alert" error={error} />
-  return (
-    <p class="plan" role="status">
-      {plan === undefined ? t.planPending : <Message text={planText(plan)} />}
-    </p>
-  )
+  if (error !== undefined) return <Failure error={error} />
+  return <Summary text={plan === undefined ? t.planPending : planText(plan)} short={plan?.short ?? 0} />
 }
 
 const Blocked = ({ pins, title }: { pins: BlockedPins | undefined; title: (n: number) => string }) =>
@@ -106,7 +115,7 @@ const Force = ({ text, isForced, onChange }: { text: string; isForced: boolean; 
 /** Moves a peer's pins to other peers and shows the progress. The peer stays a member. */
 export const Drain = ({ peer, name, onClose }: PeerDialogProps) => {
   const [isForced, setForced] = useState(false)
-  const { progress, phase, start } = useProgress<PeerDrain>(
+  const { progress, phase, error, start } = useProgress<PeerDrain>(
     (signal) => longRunningClient.peerDrain(peer, { isForced, signal }),
     ({ pending }) => pending === 0,
     ({ short }) => t.drained(name, short),
@@ -117,11 +126,10 @@ export const Drain = ({ peer, name, onClose }: PeerDialogProps) => {
       {progress === undefined ? (
         <Plan peer={peer} />
       ) : (
-        <p class="plan" role="status">
-          <Message text={drainText(name, progress, phase === 'done')} />
-        </p>
+        <Summary text={drainText(name, progress, phase === 'done')} short={progress.short} />
       )}
       {progress && <JobDetails update={progress} />}
+      <Failure error={error} />
       {phase === 'idle' && <Force text={t.forceDrain} isForced={isForced} onChange={setForced} />}
       <footer>
         <button type="button" class="button" onClick={onClose}>
@@ -140,7 +148,7 @@ export const Drain = ({ peer, name, onClose }: PeerDialogProps) => {
 /** Removes a peer and shows the progress of moving its pins. */
 export const Removal = ({ peer, name, isUnreachable, onClose }: PeerDialogProps & { isUnreachable: boolean }) => {
   const [isForced, setForced] = useState(false)
-  const { progress, phase, start } = useProgress<PeerRemoval>(
+  const { progress, phase, error, start } = useProgress<PeerRemoval>(
     (signal) => longRunningClient.peerRemoval(peer, { isForced, signal }),
     ({ isRemoved }) => isRemoved,
     () => t.removed(name),
@@ -153,9 +161,7 @@ export const Removal = ({ peer, name, isUnreachable, onClose }: PeerDialogProps 
       {progress === undefined ? (
         <Plan peer={peer} />
       ) : (
-        <p class="plan" role="status">
-          <Message text={removalText(name, progress)} />
-        </p>
+        <Summary text={removalText(name, progress)} short={progress.short} />
       )}
       {phase === 'idle' && !isRemoved && (isUnreachable || isForced) ? (
         <LastReplicas peer={peer} />
@@ -163,6 +169,7 @@ export const Removal = ({ peer, name, isUnreachable, onClose }: PeerDialogProps 
         <Blocked pins={progress?.lastReplicas} title={t.lastReplicas} />
       )}
       {progress && <JobDetails update={progress} />}
+      <Failure error={error} />
       {phase === 'idle' && !isRemoved && <Force text={t.force} isForced={isForced} onChange={setForced} />}
       <footer>
         <button type="button" class="button" onClick={onClose}>

@@ -4,8 +4,8 @@ import { dashboardsOf } from './dashboards.ts'
 import { texts } from './texts.ts'
 import { upload } from './upload.ts'
 
-/** Delay before failing over to another peer, long enough to ride out a restart. */
-const FAILOVER_DELAY_MS = 6_000
+/** Delay before failing over to another peer, which with the time to notice an outage rides out a restart. */
+const FAILOVER_DELAY_MS = 4_000
 
 /**
  * The web worker that checks which other peers are reachable. It is loaded at startup, because its script can no longer

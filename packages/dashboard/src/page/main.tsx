@@ -1,6 +1,7 @@
 import { options, render } from 'preact'
 import { App } from './app.tsx'
 import { escapeText } from './escape-text.ts'
+import { liveness } from './server.ts'
 import { applyTheme } from './theme.tsx'
 
 const { vnode: next } = options
@@ -10,5 +11,6 @@ options.vnode = (node) => {
 }
 
 applyTheme()
+void liveness.check()
 const root = document.querySelector('#app')
 if (root !== null) render(<App />, root)

@@ -1,8 +1,9 @@
 import type { ClusterOverview } from '@cluster/interface'
 import type { ComponentChildren } from 'preact'
+import { useContext } from 'preact/hooks'
 import { bytes, number, span } from '../format.ts'
 import { workOf } from '../health/peers.ts'
-import { type Finding, verdictOf } from '../health/verdict.ts'
+import { type Finding, type Verdict, verdictOf } from '../health/verdict.ts'
 import { Activity } from './activity-panel.tsx'
 import { Alerts } from './alerts.tsx'
 import { usePinCount } from './changes.ts'
@@ -12,6 +13,7 @@ import { Message } from './message.tsx'
 import { PeerTable, problemsFirst } from './peer-table.tsx'
 import type { PinState } from './pin-source.ts'
 import { to } from './route.ts'
+import { IsCurrent } from './staleness.tsx'
 import { texts } from './texts.ts'
 import { Tolerance } from './tolerance.tsx'
 
@@ -21,8 +23,10 @@ const SHOWN_PEERS = 10
 
 const ICONS = { ok: 'check', unknown: 'overview', warn: 'alert', bad: 'alert' } as const
 
+const UNKNOWN: Verdict = { level: 'unknown', ...t.unknown, findings: [] }
+
 const Health = ({ overview }: { overview: ClusterOverview }) => {
-  const { level, title, detail, findings } = verdictOf(overview, Date.now())
+  const { level, title, detail, findings } = useContext(IsCurrent) ? verdictOf(overview, Date.now()) : UNKNOWN
   return (
     <section class={`health ${level}`}>
       <Icon name={ICONS[level]} />

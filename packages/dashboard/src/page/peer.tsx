@@ -1,5 +1,5 @@
 import { type ClusterOverview, millisOf, type PeerInfo, type PeerOverview, PinType } from '@cluster/interface'
-import { useState } from 'preact/hooks'
+import { useContext, useState } from 'preact/hooks'
 import { ago, dateTime, number, peerName } from '../format.ts'
 import { isCrdt } from '../health/peers.ts'
 import { isInternal } from './activity.ts'
@@ -10,13 +10,14 @@ import { Drain, Removal } from './drain.tsx'
 import { ErrorMessage } from './error-message.tsx'
 import { FormDialog, textIn } from './form-dialog.tsx'
 import { Message } from './message.tsx'
-import { useOnce } from './once.ts'
-import { AUTOMATIC_MAX, PeerCheckPanel } from './peer-check.tsx'
+import { AUTOMATIC_MAX, PeerCheckPanel, StopCheck } from './peer-check.tsx'
 import { PeerSettings } from './peer-settings.tsx'
 import { RoleBadge, SpaceBar, StateBadge } from './peer-table.tsx'
-import { usePolled } from './poll.ts'
+import { Pending } from './pending.tsx'
+import { useFollowed, usePolled } from './poll.ts'
 import { to } from './route.ts'
 import { longRunningClient, server } from './server.ts'
+import { IsCurrent } from './staleness.tsx'
 import { texts } from './texts.ts'
 
 const t = texts.peerPage
@@ -39,7 +40,7 @@ const metricText = (value: string): string =>
 
 /** The latest value of each metric that the peer publishes. */
 const Metrics = ({ peer }: { peer: string }) => {
-  const { value } = usePolled(
+  const { value, error } = usePolled(
     async (signal) => {
       const names = await server.metricNames({ signal })
       const lists = await Promise.all(names.map((name) => server.metrics(name, { signal })))
@@ -48,8 +49,8 @@ const Metrics = ({ peer }: { peer: string }) => {
     15_000,
     peer,
   )
-  if (value === undefined || value.length === 0)
-    return <Empty>{value === undefined ? texts.loading : t.noMetrics}</Empty>
+  if (value === undefined) return <Pending error={error} />
+  if (value.length === 0) return <Empty>{t.noMetrics}</Empty>
   return (
     <dl class="facts">
       {value.map(({ name, value: text, receivedAt }) => (
@@ -64,21 +65,32 @@ const Metrics = ({ peer }: { peer: string }) => {
   )
 }
 
+async function countPins(holder: string, signal: AbortSignal): Promise<number> {
+  let count = 0
+  for await (const pin of longRunningClient.allocations(PinType.all, { holder, signal })) if (!isInternal(pin)) count++
+  return count
+}
+
 const PinCount = ({ peer, pins }: { peer: string; pins: number }) => {
   // Counting lists the peer's pins, so a large pinset is counted only on request.
-  const [isWanted, setWanted] = useState(pins <= AUTOMATIC_MAX)
-  const { value, error } = useOnce(async (signal) => {
-    let count = 0
-    if (isWanted)
-      for await (const pin of longRunningClient.allocations(PinType.all, { holder: peer, signal }))
-        if (!isInternal(pin)) count++
-    return count
-  }, String(isWanted))
-  if (!isWanted)
+  const isOnRequest = pins > AUTOMATIC_MAX
+  const [requests, setRequests] = useState(0)
+  const isCurrent = useContext(IsCurrent)
+  const isWanted = isCurrent && (!isOnRequest || requests > 0)
+  const { value, error, isOutdated } = useFollowed(async (signal) => (isWanted ? countPins(peer, signal) : undefined), {
+    key: `${isWanted} ${requests}`,
+    facts: String(pins),
+    isOnRequest,
+  })
+  if (!isCurrent) return <>–</>
+  if (!isWanted || (isOnRequest && isOutdated && value !== undefined))
     return (
-      <button type="button" class="link-like" onClick={() => setWanted(true)}>
-        {t.count}
-      </button>
+      <>
+        {value !== undefined && `${number(value)} `}
+        <button type="button" class="link-like" onClick={() => setRequests(requests + 1)}>
+          {isWanted ? t.countAgain : t.count}
+        </button>
+      </>
     )
   if (error !== undefined) return <ErrorMessage error={error} />
   return <>{value === undefined ? texts.loading : number(value)}</>
@@ -104,7 +116,7 @@ const State = ({ peer, info, pins }: { peer: PeerOverview; info: PeerInfo | unde
       )}
       <dt>{t.allocated}</dt>
       <dd>
-        <PinCount key={peer.state} peer={peer.peer} pins={pins} />
+        <PinCount peer={peer.peer} pins={pins} />
       </dd>
       <dt>{texts.peer.version}</dt>
       <dd>{peer.version || '–'}</dd>
@@ -192,7 +204,7 @@ const Details = ({ peer, addresses }: { peer: string; addresses: readonly string
   )
 }
 
-const Maintenance = (props: { peer: string; name: string; hasQuorum: boolean; onClose: () => void }) => (
+const Maintenance = (props: { peer: string; name: string; overview: ClusterOverview; onClose: () => void }) => (
   <FormDialog
     title={t.maintenanceTitle(props.name)}
     action={t.startMaintenance}
@@ -200,8 +212,9 @@ const Maintenance = (props: { peer: string; name: string; hasQuorum: boolean; on
     onClose={props.onClose}
   >
     <p>
-      {t.maintenanceText} {props.hasQuorum && t.maintenanceQuorum}
+      {t.maintenanceText} {!isCrdt(props.overview) && t.maintenanceQuorum}
     </p>
+    <StopCheck peer={props.peer} overview={props.overview} />
     <Field name={t.duration} hint={t.durationHint}>
       <input name="duration" defaultValue="2h" required />
     </Field>
@@ -223,7 +236,12 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
     isLeaving = false,
     maintenanceUntil,
   } = adminStates?.find((each) => each.peer === peer) ?? {}
-  const { value: info } = usePolled((signal) => infoOf(peer, signal), 20_000)
+  const isUnreachable = (found?.error ?? '') !== ''
+  const { value: info } = usePolled(
+    async (signal) => (isUnreachable ? undefined : infoOf(peer, signal)),
+    20_000,
+    String(isUnreachable),
+  )
   const back = (
     <a class="back" href={to(['peers'])}>
       <Icon name="back" />
@@ -231,7 +249,6 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
     </a>
   )
   const name = peerName(peer, found?.peername ?? '')
-  const isUnreachable = (found?.error ?? '') !== ''
   const isInMaintenance = maintenanceUntil !== undefined || found?.state === 'maintenance'
   const close = () => {
     setOpen(undefined)
@@ -307,7 +324,7 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
           </Panel>
         </>
       )}
-      {open === 'maintenance' && <Maintenance peer={peer} name={name} hasQuorum={!isCrdt(overview)} onClose={close} />}
+      {open === 'maintenance' && <Maintenance peer={peer} name={name} overview={overview} onClose={close} />}
       {open === 'drain' && <Drain peer={peer} name={name} onClose={close} />}
       {open === 'removal' && <Removal peer={peer} name={name} isUnreachable={isUnreachable} onClose={close} />}
     </>

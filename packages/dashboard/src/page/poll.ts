@@ -1,75 +1,59 @@
-import { signal } from '@preact/signals'
-import { useEffect, useMemo } from 'preact/hooks'
+import { useEffect, useMemo, useRef } from 'preact/hooks'
+import { onChange } from './changes.ts'
+import { Poller, type PollState } from './poller.ts'
 import { needsLogin } from './server.ts'
 
-export interface Polled<T> {
-  /** The latest response. It is kept when a later request fails. */
-  readonly value: T | undefined
-  readonly error: unknown
+export interface Polled<T> extends PollState<T> {
   /** Polls again immediately. */
   refresh(): void
 }
 
-/** Retry sooner after a failure, since the peer may just have restarted. */
-const AFTER_FAILURE_MS = 2_000
+type Request<T> = (signal: AbortSignal) => Promise<T>
 
-/**
- * Polls while the page is visible and no login is needed. Requests never overlap, so they cannot pile up on a slow
- * link. `key` identifies the request: when it changes, the previous response is dropped.
- */
-export function usePolled<T>(request: (signal: AbortSignal) => Promise<T>, everyMs: number, key = ''): Polled<T> {
-  const poll = useMemo(() => startPolling(request, everyMs), [key])
-  useEffect(() => poll.run(), [poll])
-  const { value, error } = poll.state.value
-  return { value, error, refresh: poll.refresh }
+function usePoller<T>(request: Request<T>, everyMs: number, key: string): Poller<T> {
+  const poller = useMemo(() => new Poller(request, everyMs, () => document.hidden || needsLogin.peek()), [key])
+  useEffect(() => {
+    document.addEventListener('visibilitychange', poller.resume)
+    const stopListening = needsLogin.subscribe(poller.resume)
+    poller.start()
+    return () => {
+      poller.stop()
+      stopListening()
+      document.removeEventListener('visibilitychange', poller.resume)
+    }
+  }, [poller])
+  return poller
 }
 
-function startPolling<T>(request: (signal: AbortSignal) => Promise<T>, everyMs: number) {
-  const state = signal<{ value: T | undefined; error: unknown }>({ value: undefined, error: undefined })
-  let timer: ReturnType<typeof setTimeout> | undefined
-  let control: AbortController | undefined
-  let isInFlight = false
-  let isDue = false
+/**
+ * Polls while the page is visible and no login is needed. `key` identifies the request: when it changes, the previous
+ * response is dropped. The shell warns of a stale response, so a view need not.
+ */
+export function usePolled<T>(request: Request<T>, everyMs: number, key = ''): Polled<T> {
+  const poller = usePoller(request, everyMs, key)
+  return { ...poller.state.value, refresh: poller.refresh }
+}
 
-  const next = async (): Promise<void> => {
-    clearTimeout(timer)
-    isDue = true
-    if (isInFlight || control === undefined || document.hidden || needsLogin.value) return
-    const { signal: ended } = control
-    isInFlight = true
-    isDue = false
-    let waitMs = everyMs
-    try {
-      const value = await request(ended)
-      if (!ended.aborted) state.value = { value, error: undefined }
-    } catch (error) {
-      if (!ended.aborted) state.value = { value: state.value.value, error }
-      waitMs = Math.min(everyMs, AFTER_FAILURE_MS)
-    }
-    isInFlight = false
-    if (control === undefined) return
-    if (isDue) void next()
-    else timer = setTimeout(next, waitMs)
-  }
-  const onVisible = () => {
-    if (isDue) void next()
-  }
+interface Following {
+  /** By default, only changes repeat the request. */
+  readonly everyMs?: number
+  readonly key?: string
+  /** Stands for whatever else the response depends on. */
+  readonly facts?: string
+  /** The request is too costly to repeat unasked, so a change only marks its response as outdated. */
+  readonly isOnRequest?: boolean
+}
 
-  return {
-    state,
-    refresh: () => void next(),
-    run: () => {
-      control = new AbortController()
-      document.addEventListener('visibilitychange', onVisible)
-      const stopListening = needsLogin.subscribe(onVisible)
-      void next()
-      return () => {
-        stopListening()
-        control?.abort()
-        control = undefined
-        clearTimeout(timer)
-        document.removeEventListener('visibilitychange', onVisible)
-      }
-    },
-  }
+/** Like `usePolled`, for a response that derives from the pinset: each change of the pinset outdates and renews it. */
+export function useFollowed<T>(request: Request<T>, following: Following): Polled<T> {
+  const { everyMs = Number.POSITIVE_INFINITY, key = '', facts = '', isOnRequest = false } = following
+  const poller = usePoller(request, everyMs, key)
+  const changed = () => (isOnRequest ? poller.outdate() : poller.renew())
+  useEffect(() => onChange(changed), [poller, isOnRequest])
+  const last = useRef({ poller, facts })
+  useEffect(() => {
+    if (last.current.poller === poller && last.current.facts !== facts) changed()
+    last.current = { poller, facts }
+  }, [poller, facts])
+  return { ...poller.state.value, refresh: poller.refresh }
 }

@@ -3,7 +3,8 @@ import { useEffect, useState } from 'preact/hooks'
 import { Icon, type IconName } from './components.tsx'
 import { attempt, Notices } from './notices.tsx'
 import { route, to } from './route.ts'
-import { isUnreachable, server } from './server.ts'
+import { server } from './server.ts'
+import { StaleBanner, stalenessOf } from './staleness.tsx'
 import { texts } from './texts.ts'
 import { ThemeChoice } from './theme.tsx'
 import { viewer } from './viewer.ts'
@@ -33,6 +34,7 @@ export const Shell = ({
   current,
   note,
   failover,
+  removedAt,
   children,
 }: {
   pages: readonly NavItem[]
@@ -40,10 +42,13 @@ export const Shell = ({
   /** A line of small print in the sidebar. */
   note?: string | undefined
   failover?: ComponentChildren
+  /** If the peer has left the cluster, when it was last seen as a member. */
+  removedAt?: number | undefined
   children: ComponentChildren
 }) => {
   const [isMenuOpen, setMenuOpen] = useState(false)
   const user = viewer.value?.account?.name ?? viewer.value?.user
+  const staleness = stalenessOf(removedAt)
   useEffect(() => {
     setMenuOpen(false)
     document.title = current === undefined ? texts.product : `${texts.nav[current.name]} – ${texts.product}`
@@ -87,14 +92,9 @@ export const Shell = ({
           <ThemeChoice />
         </footer>
       </aside>
-      <main id="content" tabIndex={-1}>
+      <main id="content" class={staleness && 'stale'} tabIndex={-1}>
         <div class="announcements" role="status">
-          {isUnreachable.value && (
-            <p class="banner">
-              {texts.connection.unreachable}
-              {failover}
-            </p>
-          )}
+          {staleness && <StaleBanner {...staleness} failover={failover} />}
         </div>
         {children}
       </main>

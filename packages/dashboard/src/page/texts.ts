@@ -34,7 +34,10 @@ export const texts = {
   notFound: 'Page not found.',
   connection: {
     unreachable: 'This peer is unreachable. The dashboard will reconnect automatically.',
-    failover: 'If this peer stays down, the dashboard will switch to another peer. Switch now:',
+    removed: 'This peer is no longer a member of the cluster.',
+    overdue: 'This page is not up to date, because the peer is slow or fails to respond.',
+    asOf: (time: string) => `What you see is from ${time}.`,
+    failover: 'Unless this peer returns, the dashboard will switch to another one. Switch now:',
     servedBy: (name: string) => `Served by ${name}`,
   },
   counts: {
@@ -44,6 +47,7 @@ export const texts = {
   },
   overview: {
     title: 'Overview',
+    unknown: { title: 'The health of the cluster is unknown', detail: 'This peer gives no current report.' },
     isPrivate: 'This cluster is private: none of its IPFS nodes serves strangers.',
     isPublic: 'This cluster is public: anyone who knows a CID may be able to read its content over IPFS.',
     pins: 'Pins',
@@ -285,6 +289,7 @@ export const texts = {
     copyAddress: (address: string) => `Copy ${address}`,
     allocated: 'Allocated pins',
     count: 'Count',
+    countAgain: 'The pins have changed: count again',
     startMaintenance: 'Start maintenance',
     endMaintenance: 'End maintenance',
     maintenanceTitle: (name: string) => `Start maintenance of ${name}?`,
@@ -332,6 +337,9 @@ export const texts = {
     onRequest: 'This check makes every peer list all of its IPFS pins, which can take a while for a large pinset.',
     running: 'Checking which pins each peer holds…',
     failed: 'The check failed.',
+    outdated: (answer: string) => `${answer} before the latest changes`,
+    unknown: 'No check is possible without a current report from the peer that serves this page.',
+    unsafeToStop: 'It is not safe to stop this peer now.',
   },
   settings: {
     title: 'Settings',
@@ -407,7 +415,7 @@ export const texts = {
     isBack: 'The peer is back online. No action needed.',
     removed: 'The peer is no longer a member. No action needed.',
   },
-  change: { pin: 'Pinned', unpin: 'Unpinned', replaced: 'This peer caught up with the cluster' },
+  change: { pin: 'Pinned', update: 'Updated', unpin: 'Unpinned', replaced: 'This peer caught up with the cluster' },
   peer: {
     name: 'Peer',
     role: 'Role',

@@ -3,12 +3,10 @@ import type { RestClient } from '@cluster/rest-api/client'
 import { useEffect, useState } from 'preact/hooks'
 import { number } from '../../format.ts'
 import { Empty, Icon } from '../components.tsx'
-import { ErrorMessage } from '../error-message.tsx'
 import { Pending } from '../pending.tsx'
 import { usePolled } from '../poll.ts'
 import { go, route, to } from '../route.ts'
 import { SearchField } from '../search-field.tsx'
-import { isUnreachable } from '../server.ts'
 import { texts } from '../texts.ts'
 import { may } from '../viewer.ts'
 import { CreateRequest, DownloadRequest, RemoveRequest } from './request-forms.tsx'
@@ -92,9 +90,6 @@ const Pages = (props: {
   const next = page?.next
   return (
     <>
-      {page !== undefined && error !== undefined && !isUnreachable.value && (
-        <ErrorMessage class="banner" error={error} />
-      )}
       <div class="panel listing">
         {page === undefined && <Pending error={error} />}
         {page?.requests.length === 0 && <Empty>{cursor === undefined ? emptyText(query) : t.noOlder}</Empty>}

@@ -4,11 +4,10 @@ import { bytes, dateTime } from '../../format.ts'
 import { Empty, Icon } from '../components.tsx'
 import { fileUrl } from '../content-path.ts'
 import { CopyButton } from '../controls.tsx'
-import { ErrorMessage } from '../error-message.tsx'
 import { Pending } from '../pending.tsx'
 import { usePolled } from '../poll.ts'
 import { to } from '../route.ts'
-import { isUnreachable, serverAs } from '../server.ts'
+import { serverAs } from '../server.ts'
 import { texts } from '../texts.ts'
 import { bucketTexts as t } from './texts.ts'
 
@@ -80,9 +79,6 @@ export const BucketPage = (folder: Folder) => {
         {t.title}
       </a>
       <h1 class="what">{bucket}</h1>
-      {page !== undefined && error !== undefined && !isUnreachable.value && (
-        <ErrorMessage class="banner" error={error} />
-      )}
       <div class="panel objects">
         <Breadcrumbs folder={folder} />
         {page === undefined && <Pending error={error} />}

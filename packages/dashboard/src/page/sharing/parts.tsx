@@ -30,7 +30,10 @@ export const isOwn = ({ account }: Pick<Share, 'account'>): boolean =>
 
 export async function stopShare(share: Share): Promise<void> {
   await stopSharing(isOwn(share) ? server : serverAs(share.account), share.cid)
-  const others = (await server.shares({ cid: share.cid })).filter(({ account }) => account !== share.account)
-  if (others.length === 0) notify({ text: t.stopped(titleOf(share)) })
-  else notify({ text: t.stillShared(others.map(({ account }) => account).join(', ')), isError: true })
+  const [gateway, shares] = await Promise.all([server.gateway(), server.shares({ cid: share.cid })])
+  const others = shares.filter(({ account }) => account !== share.account).map(({ account }) => account)
+  if (others.length > 0) notify({ text: t.stillShared(others.join(', ')), isError: true })
+  else if (gateway.url !== undefined && !gateway.isPublishedOnly) notify({ text: t.servesAll, isError: true })
+  // An account does not learn what other accounts share.
+  else notify({ text: (viewer.value?.isAdministrator ? t.stopped : t.stoppedOwn)(titleOf(share)) })
 }

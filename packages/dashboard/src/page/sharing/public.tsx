@@ -6,7 +6,7 @@ import { Empty, TableHead } from '../components.tsx'
 import { FormDialog } from '../form-dialog.tsx'
 import { attempt } from '../notices.tsx'
 import { Pending } from '../pending.tsx'
-import { usePolled } from '../poll.ts'
+import { useFollowed } from '../poll.ts'
 import { to } from '../route.ts'
 import { server } from '../server.ts'
 import { may } from '../viewer.ts'
@@ -52,9 +52,9 @@ const addressOf = (site: Site): string => site.host ?? site.subdomain
 
 /** Everything that the gateway serves: the sites, and the content that is published by its CID. */
 export const PublicPage = () => {
-  const { value, error, refresh } = usePolled(
+  const { value, error, refresh } = useFollowed(
     (signal) => Promise.all([server.gateway({ signal }), server.sites({ signal }), server.shares({ signal })]),
-    POLL_MS,
+    { everyMs: POLL_MS },
   )
   const [stopping, setStopping] = useState<Site | undefined>(undefined)
   if (value === undefined) return <Pending error={error} />

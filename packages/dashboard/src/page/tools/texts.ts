@@ -3,7 +3,9 @@ import { bytes, count } from '../../format.ts'
 
 const pins = (n: number) => count(n, 'pin', 'pins')
 const peers = (n: number) => count(n, 'peer', 'peers')
-const freed = (size: number | undefined) => (size === undefined ? '' : `, which freed ${bytes(size)}`)
+/** The size of the removed blocks. An embedded node may return their disk space only later. */
+const blocksOf = (n: number, size: number | undefined) =>
+  `${count(n, 'block', 'blocks')}${size === undefined ? '' : ` (${bytes(size)})`}`
 
 export const toolTexts = {
   title: 'Tools',
@@ -21,23 +23,26 @@ export const toolTexts = {
   verify: {
     title: 'Verify',
     text: 'Each peer reads blocks from its disk and checks their hashes. Missing and corrupt blocks are fetched from other peers.',
-    full: 'Read every block, which can take hours, instead of a sample from up to 1,000 pins',
+    full: 'Read every block, which can take hours, instead of a few blocks from each of up to 1,000 pins',
     start: 'Verify',
     progress: (done: number, all: number) => `${done} of ${peers(all)} finished.`,
-    clean: (n: number, isFull: boolean) => `No fault was found on ${peers(n)}${isFull ? '' : ' in the sample'}.`,
+    clean: (n: number, isFull: boolean) =>
+      `No fault was found on ${peers(n)}${isFull ? '' : ' in the sample, which leaves most blocks of large pins unread'}.`,
     unclean: (n: number, all: number) => `${n} of ${peers(all)} had faults or could not be fully checked.`,
     failed: 'The verification did not finish.',
     cancelled: 'Cancelled before all peers had finished.',
     read: (n: number, blocks: number, size: string) =>
       `${pins(n)}, ${count(blocks, 'block', 'blocks')} read (${size}).`,
-    faults: (n: number) => `${count(n, 'fault is', 'faults are')} being repaired.`,
+    faults: (n: number) => `${count(n, 'fault', 'faults')} found.`,
+    repairing: 'It is being repaired from an intact replica.',
+    noCopy: 'No reachable peer has an intact replica: start a peer that has one, or add the content again.',
     malformed: (n: number) => `${count(n, 'pin has', 'pins have')} malformed files.`,
     unchecked: (n: number) => `${pins(n)} could not be checked.`,
     pending: (n: number) => `${count(n, 'pin is', 'pins are')} still being pinned.`,
   },
   gc: {
     title: 'Garbage collection',
-    text: 'Deletes unpinned content from IPFS, on one peer after the other. Each peer pauses pinning and uploads meanwhile.',
+    text: 'Deletes unpinned content from IPFS, on one peer after the other. Each peer pauses pinning and uploads meanwhile. The files of an embedded node shrink once a quarter of one is unused, or sooner on a full disk.',
     start: 'Collect garbage',
     confirmTitle: 'Collect garbage on all peers?',
     confirm: 'Unpinned content is deleted, unless History shows it as kept. This cannot be undone.',
@@ -45,11 +50,10 @@ export const toolTexts = {
     progress: (name: string, done: number, all: number, blocks: number) =>
       `Running on ${name}. ${done} of ${peers(all)} finished, ${count(blocks, 'block', 'blocks')} removed.`,
     interrupted: 'the response ended before the last peer had finished',
-    done: (blocks: number, n: number, size?: number) =>
-      `Removed ${count(blocks, 'block', 'blocks')} on ${peers(n)}${freed(size)}.`,
+    done: (blocks: number, n: number, size?: number) => `Removed ${blocksOf(blocks, size)} on ${peers(n)}.`,
     incomplete: (n: number) => `It failed on ${peers(n)}.`,
     removed: ({ removed, freedBytes, heldBytes }: GcProgress) =>
-      `${count(removed, 'block', 'blocks')} removed${freed(freedBytes)}.${heldBytes ? ` About ${bytes(heldBytes)} stay for the grace period.` : ''}`,
+      `${blocksOf(removed, freedBytes)} removed.${heldBytes ? ` About ${bytes(heldBytes)} stay for the grace period.` : ''}`,
     failed: 'The garbage collection did not finish. Some peers may have run it.',
     cancelled: 'Cancelled. Some peers may have collected their garbage already.',
   },

@@ -1,4 +1,4 @@
-import type { ClusterOverview, PinsetCheck, ReplicaHealth } from '@cluster/interface'
+import type { ClusterOverview, PinFault, PinsetCheck, ReplicaHealth } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { bytes, peerNameIn } from '../../format.ts'
 import { Panel } from '../components.tsx'
@@ -36,12 +36,17 @@ function outcomeOf({ error, faults, pending, malformed, notChecked }: PinsetChec
   return pending > 0 || notChecked !== undefined ? 'warn' : 'ok'
 }
 
+const withOutlook = (fault: PinFault): PinFault =>
+  fault.hasCopy === undefined
+    ? fault
+    : { ...fault, why: `${fault.why.replace(/\.$/, '')}. ${fault.hasCopy ? t.repairing : t.noCopy}` }
+
 const Detail = ({ error, pins, blocks, bytes: size, pending, faults, more, malformed, notChecked }: PinsetCheck) => (
   <>
     {error === '' ? t.read(pins, blocks, bytes(size)) : <PeerError error={error} />}
     {pending > 0 && ` ${t.pending(pending)}`}
     {faults.length > 0 && ` ${t.faults(faults.length + more)}`}
-    <PinExamples count={faults.length + more} examples={faults} />
+    <PinExamples count={faults.length + more} examples={faults.map(withOutlook)} />
     {malformed && ` ${t.malformed(malformed.count)}`}
     {malformed && <PinExamples {...malformed} />}
     {notChecked && ` ${t.unchecked(notChecked.count)}`}
