@@ -1,7 +1,9 @@
 import { accessSync, constants } from 'node:fs'
+import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { needs } from '@cluster/testkit'
-import { chromium } from 'playwright-core'
+import { type Browser, chromium } from 'playwright-core'
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome']
 
@@ -22,11 +24,10 @@ export const CHROMIUM = (process.env.PATH ?? '')
 
 export const NEEDS_CHROMIUM = needs('Chromium on the PATH', CHROMIUM !== undefined)
 
-/** Launches a browser with an empty profile and no background network traffic. */
-export const openBrowser = () => {
+function launch(executablePath: string | undefined, args: readonly string[]): Promise<Browser> {
   if (CHROMIUM === undefined) throw new Error('there is no Chromium on the PATH')
   return chromium.launch({
-    executablePath: CHROMIUM,
+    executablePath: executablePath ?? CHROMIUM,
     // Chromium's sandbox does not work as root, which CI runs as.
     chromiumSandbox: process.getuid?.() !== 0,
     args: [
@@ -35,9 +36,21 @@ export const openBrowser = () => {
       '--disable-sync',
       '--disable-quic',
       '--no-first-run',
-      // Pages and Chromium's own services reach only this machine.
       '--no-proxy-server',
-      '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE *.localhost, EXCLUDE 127.*',
+      ...args,
     ],
   })
+}
+
+/** Launches a browser with an empty profile. Pages and Chromium's own services reach only this machine. */
+export const openBrowser = (): Promise<Browser> =>
+  launch(undefined, ['--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE *.localhost, EXCLUDE 127.*'])
+
+/** Launches a browser on a host of the lab, which has no route out. `enter` is the prefix of its commands. */
+export async function openBrowserOn(enter: readonly string[]): Promise<Browser> {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'browser-'))
+  const script = join(folder.path, 'chromium')
+  const words = [...enter, CHROMIUM ?? ''].map((word) => `'${word.replaceAll("'", `'\\''`)}'`)
+  await writeFile(script, `#!/bin/sh\nexec ${words.join(' ')} "$@"\n`, { mode: 0o700 })
+  return await launch(script, [])
 }
