@@ -1,13 +1,15 @@
 import type { ClusterOverview } from '@cluster/interface'
 import { failureToleranceOf } from '@cluster/interface/health'
+import { useContext } from 'preact/hooks'
 import { Panel } from './components.tsx'
 import { Message } from './message.tsx'
+import { IsCurrent } from './staleness.tsx'
 import { texts } from './texts.ts'
 
 /** How many failures the content and the writes survive, and what one more would take. */
 export const Tolerance = ({ overview }: { overview: ClusterOverview }) => {
   const lines = failureToleranceOf(overview)?.lines
-  if (lines === undefined) return null
+  if (!useContext(IsCurrent) || lines === undefined) return null
   return (
     <Panel title={texts.overview.tolerance} class="tolerance">
       {lines.map(({ summary, detail }) => (
