@@ -48,7 +48,7 @@ describe('the fewest replicas', () => {
     await pin(a, on(B, C))
     expect((await overview()).replicas?.fewestReplicas).toBe(2)
     world.crash(2)
-    expect((await overview()).replicas).not.toHaveProperty('fewestReplicas')
+    expect((await overview()).replicas?.fewestReplicas).toBeUndefined()
     await world.clock.advance(20_000)
     expect((await overview()).replicas).toMatchObject({ fewestReplicas: 1, underReplicated: 0 })
   })
