@@ -50,6 +50,35 @@ it('init keeps the identity from a legacy service.json', async () => {
   expect(readFileSync(join(folder, 'identity.json'), 'utf8')).toBe(goldenText('identity.json'))
 })
 
+describe('a repeated init', () => {
+  const OTHER = 'ab'.repeat(32)
+  const fileIn = (folder: string) => join(folder, 'service.json')
+  const read = (folder: string) => JSON.parse(readFileSync(fileIn(folder), 'utf8'))
+
+  it('keeps the secret and the ID that it has printed, and takes the peers', async () => {
+    const folder = temporaryFolder()
+    const [, id] = /to start this peer, (\w+), run:/.exec(await init(folder)) ?? []
+    const { secret } = read(folder).cluster
+    const peers = `/ip4/192.0.2.1/tcp/9096/p2p/${id}`
+    expect(await init(folder, true, false, {}, { peers })).toContain(`to start this peer, ${id}, run:`)
+    expect(read(folder)).toMatchObject({ cluster: { secret }, consensus: { raft: { init_peerset: [id] } } })
+  })
+
+  it('keeps the secret of a file that is no valid JSON', async () => {
+    const folder = temporaryFolder()
+    writeFileSync(fileIn(folder), `{ "cluster": { "secret": "${OTHER}",, }`)
+    await init(folder, true)
+    expect(read(folder).cluster.secret).toBe(OTHER)
+  })
+
+  it('takes the secret of the environment', async () => {
+    const folder = temporaryFolder()
+    await init(folder)
+    await init(folder, true, false, { CLUSTER_SECRET: OTHER })
+    expect(read(folder).cluster.secret).toBe(OTHER)
+  })
+})
+
 it('a gateway serves just published content by default, also if a variable adds it after init', async () => {
   const env = { CLUSTER_GATEWAY_DOMAINS: 'example.net' }
   const served = async (atInit: Environment) => {

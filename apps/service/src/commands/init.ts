@@ -33,7 +33,8 @@ The cluster secret is also derived from the seed unless CLUSTER_SECRET is set.
 Keep the seed secret: it yields the private key of every peer.
 
 --force overwrites an existing configuration with default values. The identity
-is kept: to get a new one, run "reset".`
+is kept: to get a new one, run "reset". So is the cluster secret, unless you give
+another.`
 
   static override args = {
     source: Args.string({

@@ -103,10 +103,13 @@ export async function initialise(options: InitOptions): Promise<void> {
     const old = await identityInConfig(session.folder)
     if (seeded === undefined && old === undefined) await rejectLostIdentity(session)
     const secret = options.customSecret && options.source === undefined ? await promptForSecret(prompt) : undefined
-    const { config } = await configOf(options, { ...kinds, ipfs: kinds.ipfs ?? 'kubo', peers, seeded, secret })
+    const choices = { ...kinds, ipfs: kinds.ipfs ?? 'kubo', peers, seeded, secret }
+    const draft = await configOf(options, { ...choices, formerSecret: await secretInConfig(session.folder) })
     const identity = await newIdentity(session, seeded?.identity ?? old)
-    const raft = raftFolderOf(session.folder, config)
+    const raft = raftFolderOf(session.folder, draft.config)
     const abandonsJoin = await checkUnfinishedJoin(session, raft)
+    // The secret of an abandoned join belongs to another cluster.
+    const { config } = abandonsJoin ? await configOf(options, choices) : draft
     if (lock === undefined) {
       // Take the lock only now that all input has been validated, because taking it creates the configuration
       // directory. Then check again whether the files exist, since a concurrent `init` may have written them.
@@ -300,6 +303,19 @@ async function identityInConfig(folder: string): Promise<Identity | undefined> {
   }
 }
 
+/** The secret of an existing service.json, also of one that `init` is to repair because it is no valid JSON. */
+async function secretInConfig(folder: string): Promise<string | undefined> {
+  const file = join(folder, CONFIG_FILE)
+  if (!existsSync(file)) return undefined
+  const bytes = await during('reading the cluster secret', () => onDisk(file, () => readFile(file)))
+  try {
+    const secret = valueAt(parseJsonObject(bytes), ['cluster', 'secret'])
+    return typeof secret === 'string' ? /^[0-9a-f]{64}$/i.exec(secret)?.[0] : undefined
+  } catch {
+    return /"secret"\s*:\s*"([0-9a-f]{64})"/i.exec(bytes.toString())?.[1]
+  }
+}
+
 /**
  * Throws if the directory has raft state but no identity. `init` would generate a new peer id, and that id would not be
  * a member of the cluster recorded in the raft state.
@@ -334,18 +350,20 @@ interface Choices extends Kinds {
   seeded: Seeded | undefined
   /** The secret that the user has typed, or that of the cluster to join. */
   secret?: string | undefined
+  /** The secret of the file that is overwritten. Every other source of a secret takes precedence. */
+  formerSecret?: string | undefined
   /** The settings of the cluster to join. */
   offer?: Offer
 }
 
 async function configOf(
   { session, randomPorts, network }: InitOptions,
-  { ipfs, consensus, peers, seeded, secret, offer }: Choices,
+  { ipfs, consensus, peers, seeded, secret, formerSecret, offer }: Choices,
 ): Promise<Pick<JoiningConfig, 'config' | 'warnings'>> {
   // The cast is safe: `initFile` returns plain JSON, but its type lacks the index signature that `JsonObject` requires.
   const file = structuredClone(initFile(ipfs, consensus)) as unknown as JsonObject
   addAbsentObjects(file, serviceSchema)
-  setAt(file, ['cluster', 'secret'], seeded?.secret ?? randomBytes(32).toString('hex'))
+  setAt(file, ['cluster', 'secret'], seeded?.secret ?? formerSecret ?? randomBytes(32).toString('hex'))
   // Only a new cluster gets these defaults. A joining peer follows its cluster.
   if (ipfs === 'embedded' && offer === undefined) {
     setAt(file, ['cluster', 'auto_gc'], true)
