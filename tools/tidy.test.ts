@@ -15,6 +15,7 @@ const ADAPTERS = [
   /^packages\/dashboard\/src\/(page\/|format\.ts$)/,
   /^packages\/core\/src\/node\/start-peer\.ts$/,
   /^packages\/host\/src\/(mdns|address-changes|yamux\/pace)\.ts$/,
+  /^packages\/importer\/src\/disk\//,
   /^packages\/peerstore\/src\/(dial-error|connections)\.ts$/,
   /^packages\/(ipfs|kubo)-connector\/src\//,
   /^packages\/rest-api\/src\/(client|http|add|libp2p)\//,

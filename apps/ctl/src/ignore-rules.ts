@@ -1,16 +1,11 @@
 import { existsSync, lstatSync, readFileSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { homeFolder } from '@cluster/cli'
+import type { Ignores } from '@cluster/importer/disk'
 import { decodeLossy, errorText } from '@cluster/interface'
 import ignore from 'ignore'
 import { ClientError } from './client-error.ts'
 import { escapeForTerminal } from './format/escape.ts'
-
-/**
- * Whether a file is ignored. The path is relative to the added directory `root`, which may be omitted if there is only
- * one. Directories end with a slash.
- */
-export type Ignores = (path: string, root?: string) => boolean
 
 export interface IgnoreRules {
   readonly ignores: Ignores

@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { createImporter } from '@cluster/importer'
+import { statOf } from '@cluster/importer/disk'
 import { type AddSource, type GlobalPinInfo, TrackerStatus } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { NEEDS_LINUX, needs } from '@cluster/testkit'
@@ -21,7 +22,6 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { type Backup, backUp } from '../src/add/backup.ts'
 import { cacheFolder } from '../src/add/file-cache.ts'
 import { LiveSources } from '../src/add/live-sources.ts'
-import { statOf } from '../src/walk.ts'
 
 const ALL = ['a', 'b', 'sub/c']
 const LARGE = Buffer.alloc(2_500_000)

@@ -2,10 +2,11 @@ import { randomBytes } from 'node:crypto'
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { sizeHintsOf } from '@cluster/importer/disk'
 import { SeededRandom } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { ignoreRulesOf } from '../src/ignore-rules.ts'
-import { sizeHintsOf, totalSizeOf } from '../src/upload-size.ts'
+import { totalSizeOf } from '../src/upload-size.ts'
 
 const MIB = 1024 * 1024
 const DAG = { format: 'unixfs', chunker: 'size-262144' } as const
@@ -18,7 +19,7 @@ it('the size hint and the total of an add count the files that are uploaded', as
   for (const [name, bytes] of Object.entries(files)) await writeFile(join(folder, name), Buffer.alloc(bytes))
   await symlink('large', join(folder, 'link'))
   const options = { recursive: true, hidden: false, ignores: ignoreRulesOf([{ text: '*.log' }], []).ignores }
-  expect(await sizeHintsOf([`${folder}/`, 'http://127.0.0.1:1/file'], options, DAG)).toEqual({ sizeHint: 1_000_007 })
+  expect(await sizeHintsOf([`${folder}/`], options, DAG)).toEqual({ sizeHint: 1_000_007 })
   expect(await sizeHintsOf([join(folder, 'sub')], options, DAG)).toEqual({})
   const { signal } = new AbortController()
   expect(await totalSizeOf([folder, join(folder, '.hidden')], options, signal)).toBe(1_000_107)
@@ -37,11 +38,7 @@ it.each<[string, (data: Buffer) => Buffer[], number]>([
   const random = new SeededRandom(1)
   using _random = vi.spyOn(Math, 'random').mockImplementation(() => random.next())
   using _clock = vi.spyOn(performance, 'now').mockReturnValue(0)
-  const { distinctSize } = await sizeHintsOf(
-    [folder],
-    { recursive: true, hidden: false, ignores: ignoreRulesOf([], []).ignores },
-    DAG,
-  )
+  const { distinctSize } = await sizeHintsOf([folder], { hidden: false }, DAG)
   expect(distinctSize).toBeGreaterThanOrEqual(leastMib * MIB)
   expect(distinctSize).toBeLessThanOrEqual(16 * MIB)
 })

@@ -176,7 +176,7 @@ export {
   isErrorCode,
   isOneOf,
 } from './errors.ts'
-export { escapeControls } from './escape-controls.ts'
+export { escapeControls, escapeForTerminal } from './escape-controls.ts'
 export { FACTORS_SYNTAX, type Factors, FEWER_COPIES, formatFactors, parseFactors } from './factors.ts'
 export { decodeFileName, encodeFileName } from './file-name.ts'
 export { formatBytes } from './format-bytes.ts'

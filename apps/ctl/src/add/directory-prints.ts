@@ -2,8 +2,8 @@
 
 import { createHash, type Hash } from 'node:crypto'
 import type { BigIntStats } from 'node:fs'
+import type { Entry } from '@cluster/importer/disk'
 import { rankOf } from '../side-file.ts'
-import type { Entry } from '../walk.ts'
 
 /** A directory's entries are hashed in pieces of this length, since a call costs as much as a kilobyte. */
 const PIECE_LENGTH = 16_384

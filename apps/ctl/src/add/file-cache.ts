@@ -5,9 +5,9 @@ import { type BigIntStats, readdirSync, readFileSync, rmSync, statSync } from 'n
 import { dirname, join, resolve } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { homeFolder } from '@cluster/cli'
+import type { Entry } from '@cluster/importer/disk'
 import type { CidText, DagLink } from '@cluster/interface'
 import { makeFolder, writeDurably } from '@cluster/runtime/files'
-import type { Entry } from '../walk.ts'
 import { DirectoryPrints, fingerprintOf, parentOf } from './directory-prints.ts'
 import { MappedFiles } from './mapped-files.ts'
 

@@ -1,9 +1,10 @@
+import { sizeHintsOf } from '@cluster/importer/disk'
 import type { AddOptions, AddSource } from '@cluster/interface'
 import { skippedText } from '../commands/upload-command.ts'
 import { type IgnoreRules, ignoreRulesOf, type Rule, readRules, withoutIgnored } from '../ignore-rules.ts'
 import { checkSources, contentOf, isLocal, linkWarnings, nameOf, sourcesOf } from '../sources.ts'
 import { StatusLine } from '../status-line.ts'
-import { sizeHintsOf, totalSizeOf } from '../upload-size.ts'
+import { totalSizeOf } from '../upload-size.ts'
 import type { AddFlags } from './flags.ts'
 import { type LiveOptions, LiveSources } from './live-sources.ts'
 
@@ -56,7 +57,9 @@ export class Input {
 
   /** A backup gets no `distinctSize`, which would take reads of unchanged files. */
   async sizeHints(options: Pick<AddOptions, 'format' | 'chunker'>): ReturnType<typeof sizeHintsOf> {
-    return this.live ? { sizeHint: this.#liveBytes || undefined } : sizeHintsOf(this.paths, this.#silent, options)
+    return this.live
+      ? { sizeHint: this.#liveBytes || undefined }
+      : sizeHintsOf(this.paths.filter(isLocal), this.#silent, options)
   }
 
   async totalSize(signal: AbortSignal): Promise<number | undefined> {

@@ -2,7 +2,7 @@
 
 import { existsSync, lstatSync, readdirSync, statfsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { nativePath } from '../walk.ts'
+import { nativePath } from '@cluster/importer/disk'
 
 /** The file systems of Linux that show the state of the kernel, by the numbers of statfs(2). */
 const VIRTUAL: readonly number[] = Object.values({

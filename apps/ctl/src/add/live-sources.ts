@@ -2,24 +2,26 @@
 
 import { accessSync, closeSync, constants, existsSync, openSync, realpathSync } from 'node:fs'
 import { join, relative, resolve, sep } from 'node:path'
-import type { AddSource, DagLink } from '@cluster/interface'
-import { ClientError } from '../client-error.ts'
-import { escapeForTerminal } from '../format/escape.ts'
-import { quoted } from '../pin-names.ts'
-import type { Owner } from '../side-file.ts'
-import { FileChangedError, isLocal, type SourceOptions, sourceOf, sourcesOf } from '../sources.ts'
 import {
   type Entry,
   errnoOf,
+  FileChangedError,
   nativePath,
   reasonOf,
   SpecialFileError,
+  sourceOf,
   statOf,
   TooDeepError,
   type WalkOptions,
   walk,
   withoutSlash,
-} from '../walk.ts'
+} from '@cluster/importer/disk'
+import type { AddSource, DagLink } from '@cluster/interface'
+import { ClientError } from '../client-error.ts'
+import { escapeForTerminal } from '../format/escape.ts'
+import { quoted } from '../pin-names.ts'
+import type { Owner } from '../side-file.ts'
+import { isLocal, type SourceOptions, sourcesOf } from '../sources.ts'
 import { DirectoryPrints, fingerprintOf } from './directory-prints.ts'
 import { cacheFolder, type FileCache } from './file-cache.ts'
 import { besidePeer, isVirtual } from './left-out.ts'

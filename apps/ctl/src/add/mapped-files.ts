@@ -1,7 +1,7 @@
 /** Finds the files that can change without a change of their times (docs/internals/save.md#files-written-through-mmap). */
 
 import { closeSync, constants, fdatasyncSync, openSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
-import { type Entry, nativePath } from '../walk.ts'
+import { type Entry, nativePath } from '@cluster/importer/disk'
 
 /** Linux writes a page back after 35 s by default, and after 10 minutes in its laptop mode. */
 const WRITEBACK_MS = 15 * 60_000

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import type { Entry } from '../walk.ts'
+import type { Entry } from '@cluster/importer/disk'
 
 /** Follows a walk, and tells which disk each entry lies on. */
 export class MountPoints {

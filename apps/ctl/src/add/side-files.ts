@@ -1,6 +1,7 @@
 /** Adds the side files to an upload (docs/internals/save.md#owners-and-hard-links). */
 
 import { posix } from 'node:path'
+import type { Entry } from '@cluster/importer/disk'
 import type { AddSource, DagLink } from '@cluster/interface'
 import {
   formatSideFile,
@@ -11,7 +12,6 @@ import {
   type SideFile,
   sideFileName,
 } from '../side-file.ts'
-import type { Entry } from '../walk.ts'
 import { fingerprintOf } from './directory-prints.ts'
 
 /** A directory whose entries are being uploaded. */

@@ -1,6 +1,7 @@
 import { lstatSync, statSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { Args, Flags } from '@cluster/cli'
+import { nativePath } from '@cluster/importer/disk'
 import {
   type AddOptions,
   type GatewayInfo,
@@ -44,7 +45,6 @@ import { StatusLine } from '../status-line.ts'
 import { requireGateway, requireRoute } from '../unknown-route.ts'
 import { UploadProgress } from '../upload-progress.ts'
 import { versionIdOf } from '../wait.ts'
-import { nativePath } from '../walk.ts'
 import type { Session } from './base-command.ts'
 import { failIfIncomplete, ignoreFlags, replicationFlag, UploadCommand } from './upload-command.ts'
 

@@ -17,9 +17,9 @@ import {
   unlinkSync,
 } from 'node:fs'
 import { basename, dirname, posix } from 'node:path'
+import { reasonOf } from '@cluster/importer/disk'
 import { decodeFileName } from '@cluster/interface'
 import { type Id, localIds, type Owner, parseSideFile, SIDE_FILE_BYTES_MAX, type SideFile } from '../side-file.ts'
-import { reasonOf } from '../walk.ts'
 import { below, type EntryPath, entryPathOf, parentOf, shown } from './entry-path.ts'
 import { changing } from './read-only.ts'
 import type { Stage } from './stage.ts'

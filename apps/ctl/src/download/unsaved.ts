@@ -1,7 +1,7 @@
+import { errnoOf, reasonOf } from '@cluster/importer/disk'
 import { ClientError, EXIT } from '../client-error.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import type { StatusLine } from '../status-line.ts'
-import { errnoOf, reasonOf } from '../walk.ts'
 import type { Existing } from './conflicts.ts'
 import { type EntryPath, shown } from './entry-path.ts'
 

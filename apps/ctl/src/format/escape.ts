@@ -1,10 +1,6 @@
-import { escapeControls } from '@cluster/interface'
+import { escapeForTerminal } from '@cluster/interface'
 
-const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
-
-/** Makes an untrusted string safe for a terminal by escaping special characters, including line breaks. */
-export const escapeForTerminal = (text: string): string =>
-  escapeControls(text.replace(/[\n\r\t]/g, (char) => SHORT[char] ?? char))
+export { escapeForTerminal }
 
 /** Like `escapeForTerminal`, but keeps line breaks, since errors from Go peers can span several lines. */
 export const escapeError = (text: string): string => text.split('\n').map(escapeForTerminal).join('\n')

@@ -5,11 +5,11 @@
 
 import { lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
+import type { Ignores } from '@cluster/importer/disk'
+import { nativePath } from '@cluster/importer/disk'
 import { decodeFileName, errorText, privacyOf } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
-import type { Ignores } from '../ignore-rules.ts'
 import { quoted } from '../pin-names.ts'
-import { nativePath } from '../walk.ts'
 
 /** The gateway refuses longer paths. */
 const DEPTH_MAX = 256

@@ -2,13 +2,12 @@
 
 import { closeSync, lstatSync, openSync, readSync, statSync } from 'node:fs'
 import { basename, dirname, join, posix } from 'node:path'
+import { fileContent, nativePath } from '@cluster/importer/disk'
 import { type AddSource, errorText, privacyOf } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import { skippedText } from '../commands/upload-command.ts'
 import { countOf } from '../format/human.ts'
 import { quoted } from '../pin-names.ts'
-import { fileContent } from '../sources.ts'
-import { nativePath } from '../walk.ts'
 import { isCleanUrl, type Link, linksOf } from './links.ts'
 import {
   checkRuleFiles,

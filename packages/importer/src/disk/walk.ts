@@ -2,14 +2,18 @@
 
 import { type BigIntStats, lstatSync, readdirSync, readlinkSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { decodeFileName, encodeFileName, errorText, isObject, LEVELS_MAX } from '@cluster/interface'
-import { ClientError } from './client-error.ts'
-import { escapeForTerminal } from './format/escape.ts'
-import type { Ignores } from './ignore-rules.ts'
+import { decodeFileName, encodeFileName, errorText, escapeForTerminal, isObject, LEVELS_MAX } from '@cluster/interface'
+
+/**
+ * Whether a file is ignored. The path is relative to the added directory `root`, which may be omitted if there is only
+ * one. Directories end with a slash.
+ */
+export type Ignores = (path: string, root?: string) => boolean
 
 export interface WalkOptions {
   hidden: boolean
-  ignores: Ignores
+  /** The rules of ctl's `--ignore`, which errors then suggest. */
+  ignores?: Ignores
   /** Called for each entry that is left out only because it is hidden. A directory counts once. */
   onHidden?: ((path: string) => void) | undefined
   /** If set, an entry that cannot be added is passed here and left out. Otherwise, the walk throws. */
@@ -33,9 +37,9 @@ export interface Entry {
 }
 
 /** The error for a socket, a pipe or a device. */
-export class SpecialFileError extends ClientError {}
+export class SpecialFileError extends Error {}
 
-export class TooDeepError extends ClientError {
+export class TooDeepError extends Error {
   static readonly why = `is more than ${LEVELS_MAX} levels deep`
 }
 
@@ -55,7 +59,7 @@ export const errnoOf = (err: unknown): unknown => (isObject(err) ? (err.code ?? 
 /** Node's message also has the system call and the path. */
 export const reasonOf = (err: unknown): string => /\bE[A-Z]+: ([^,]+),/.exec(errorText(err))?.[1] ?? errorText(err)
 
-/** Only the bigint kind of stat has exact nanoseconds and inodes. Throws ClientError. */
+/** Only the bigint kind of stat has exact nanoseconds and inodes. */
 export function statOf(path: string): BigIntStats {
   try {
     return lstatSync(nativePath(path), { bigint: true })
@@ -65,23 +69,23 @@ export function statOf(path: string): BigIntStats {
     // Node replaces the bytes of its arguments that are not UTF-8.
     const fix =
       isMissing && path.includes('\ufffd') ? '. If the name is not UTF-8, add the directory that holds it' : ''
-    throw Object.assign(new ClientError('', `lstat ${path}: ${why}${fix}`), { cause })
+    throw new Error(`lstat ${path}: ${why}${fix}`, { cause })
   }
 }
 
 /** Yields the entry at `root` and all below it, parents first. Entries are sorted by name, as in `ipfs add`. */
 export function* walk(root: string, options: WalkOptions): Generator<Entry> {
+  const fix = options.ignores ? '. Fix: leave it out with --ignore' : '. Fix: move it out of the directory'
   /** `below` is the path relative to `root`, against which ignore rules are matched. */
   function* visit(path: string, name: string, below: string, level: number, dev?: bigint): Generator<Entry> {
     let entry: Entry
     let children: readonly string[] = []
     try {
-      entry = entryOf(path, name, below === '')
-      if (level > LEVELS_MAX)
-        throw new TooDeepError('', `${escapeForTerminal(path)} ${TooDeepError.why}. Fix: leave it out with --ignore`)
+      entry = entryOf(path, name, below === '' ? '' : fix)
+      if (level > LEVELS_MAX) throw new TooDeepError(`${escapeForTerminal(path)} ${TooDeepError.why}${fix}`)
       const isMount = dev !== undefined && entry.stats.dev !== dev
       if (entry.stats.isDirectory() && !(isMount && options.entersMount?.(path) === false))
-        children = childrenOf(path, (child) => options.ignores(below + child, root), options.select)
+        children = childrenOf(path, (child) => options.ignores?.(below + child, root) ?? false, options.select)
     } catch (err) {
       if (options.onFault === undefined) throw err
       return options.onFault(path, err)
@@ -98,13 +102,12 @@ export function* walk(root: string, options: WalkOptions): Generator<Entry> {
   yield* visit(withoutSlash(root), basename(resolve(root)), '', 1)
 }
 
-function entryOf(path: string, name: string, isRoot: boolean): Entry {
+function entryOf(path: string, name: string, fix: string): Entry {
   const stats = statOf(path)
   if (stats.isFile() || stats.isDirectory()) return { path, name, stats }
   if (stats.isSymbolicLink())
     return { path, name, stats, target: decodeFileName(readlinkSync(nativePath(path), 'buffer')) }
-  const fix = isRoot ? '' : '. Fix: leave it out with --ignore'
-  throw new SpecialFileError('', `${escapeForTerminal(path)} is neither a file, a directory nor a symbolic link${fix}`)
+  throw new SpecialFileError(`${escapeForTerminal(path)} is neither a file, a directory nor a symbolic link${fix}`)
 }
 
 function childrenOf(path: string, ignores: Ignores, select: WalkOptions['select']): readonly string[] {

@@ -1,0 +1,17 @@
+/** Reads the files of an upload from the local disk, for ctl and the client for Node. */
+
+export { FileChangedError, fileContent, type ReadOptions, readLarge, sourceOf } from './read.ts'
+export { sizeHintsOf, sizesOf } from './size-hints.ts'
+export {
+  type Entry,
+  errnoOf,
+  type Ignores,
+  nativePath,
+  reasonOf,
+  SpecialFileError,
+  statOf,
+  TooDeepError,
+  type WalkOptions,
+  walk,
+  withoutSlash,
+} from './walk.ts'
