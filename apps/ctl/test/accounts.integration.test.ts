@@ -89,6 +89,7 @@ it.each([
   ['tokens create alice --max-bytes 1MB', 'needs both --upload and --max-bytes'],
   ['tokens create alice --upload --max-bytes 0', 'expected a size above zero'],
   ['tokens create alice --upload --max-bytes 1MB --scopes read', 'an upload token has no scopes'],
+  ['tokens create alice --publish', '--publish needs --upload'],
   ['tokens create alice --s3 --upload --max-bytes 1MB', '--upload and --s3 cannot be combined'],
   ['--json accounts ls --csv', 'cannot be combined'],
   [`tokens revoke ${TOKEN}`, 'this is a token, not its ID'],

@@ -6,6 +6,7 @@ import {
   badRequest,
   ClusterError,
   SCOPES,
+  type Scope,
   type TokenOptions,
   type UploadTokenOptions,
 } from '@cluster/interface'
@@ -75,10 +76,11 @@ export function planToken(
 }
 
 /** An upload token has no scopes, so that code which knows nothing of `maxBytes` grants it nothing. */
-function rightsOf(wanted: Wanted): Pick<TokenRecord, 'scopes' | 'maxBytes'> {
+function rightsOf(wanted: Wanted): Pick<TokenRecord, 'scopes' | 'maxBytes' | 'mayPublish'> {
   if ('maxBytes' in wanted) {
-    const { maxBytes } = wanted
-    if (Number.isSafeInteger(maxBytes) && maxBytes > 0) return { scopes: [], maxBytes }
+    const { maxBytes, publish } = wanted
+    if (Number.isSafeInteger(maxBytes) && maxBytes > 0)
+      return { scopes: [], maxBytes, ...(publish && { mayPublish: true }) }
     throw badRequest(`the size limit is ${maxBytes}, but must be an integer from 1`)
   }
   const scopes = SCOPES.filter((scope) => wanted.scopes.includes(scope))
@@ -87,8 +89,13 @@ function rightsOf(wanted: Wanted): Pick<TokenRecord, 'scopes' | 'maxBytes'> {
   return { scopes }
 }
 
+/** The scopes with which an upload token's one upload runs. Whoever publishes content can read it from a gateway. */
+export const scopesOfUpload = (mayPublish = false): readonly Scope[] => (mayPublish ? ['add', 'read'] : ['add'])
+
 function ancestorsBelow({ id, scopes, ancestors = [] }: TokenRecord, wanted: Wanted): readonly string[] {
-  const scope = ('maxBytes' in wanted ? (['add'] as const) : wanted.scopes).find((each) => !scopes.includes(each))
+  const scope = ('maxBytes' in wanted ? scopesOfUpload(wanted.publish) : wanted.scopes).find(
+    (each) => !scopes.includes(each),
+  )
   if (scope !== undefined) throw new ClusterError('SCOPE_MISSING', { scope })
   if (ancestors.length < TOKEN_DEPTH_MAX) return [...ancestors, id]
   throw denied(`tokens can be nested ${TOKEN_DEPTH_MAX} levels deep: use one of the tokens that this one was made from`)

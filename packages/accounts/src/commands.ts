@@ -170,7 +170,10 @@ export function versionOf(command: Command): number {
   if (command.type === 'compared' || command.type === 'erase') return 3
   if (command.type === 'put' && command.request.entry !== undefined) return 3
   if (command.type === 'account') return command.account.suspendedAt === undefined ? 1 : 2
-  if (command.type === 'token') return command.token.secret !== undefined ? 3 : isTemporary(command.token) ? 2 : 1
+  if (command.type === 'token') {
+    const { token } = command
+    return token.secret !== undefined || token.mayPublish ? 3 : isTemporary(token) ? 2 : 1
+  }
   return TYPES_SINCE_VERSION_2.has(command.type) ? 2 : 1
 }
 

@@ -55,6 +55,7 @@ export const tokenRecord = z.object({
   /** The IDs of the tokens that this one was made from: first the one that an administrator issued, last its parent. */
   ancestors: z.array(recordId).min(1).max(TOKEN_DEPTH_MAX).readonly().optional(),
   maxBytes: count.optional(),
+  mayPublish: z.literal(true).optional(),
   /** The ID of the upload that has used up an upload token. */
   usedBy: recordId.optional(),
 })

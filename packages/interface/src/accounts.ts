@@ -49,6 +49,8 @@ export interface AccessToken {
   readonly parent?: string | undefined
   /** Set for an upload token, which has no scopes, and allows one upload of files with this total size. */
   readonly maxBytes?: number | undefined
+  /** Set for an upload token whose upload may be published. */
+  readonly mayPublish?: boolean | undefined
   /** Set for an S3 key, which signs requests to the S3 API, and is no bearer token. */
   readonly accessKeyId?: string | undefined
   /** Set in lists. A use through another peer can take about a minute to appear. */
@@ -70,7 +72,11 @@ export type TokenOptions = Pick<AccessToken, 'account' | 'scopes' | 'expiresAt'>
   readonly label?: string | undefined
 }
 
-export type UploadTokenOptions = Omit<TokenOptions, 'scopes'> & { readonly maxBytes: number }
+export type UploadTokenOptions = Omit<TokenOptions, 'scopes'> & {
+  readonly maxBytes: number
+  /** Allows the upload to be published. The creator then also needs the scope `read`. */
+  readonly publish?: boolean | undefined
+}
 
 /** The tokens that an administrator, or the holder of one token, may manage. Any other is TOKEN_NOT_FOUND. */
 export interface TokenApi {

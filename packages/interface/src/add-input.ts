@@ -12,7 +12,7 @@ interface EntryMetadata {
   readonly mtime?: FileMetadata['mtime'] | Date
 }
 
-/** A file, directory or symlink. `{ path }` alone is a directory. A file without a path is unnamed, except a `File`. */
+/** A file, directory or symlink. `{ path }` alone is a directory among other entries. A file without a path is unnamed, except a `File`. */
 export type AddEntry =
   | AddSource
   | ({ readonly type?: 'file'; readonly path?: string; readonly content: AddContent } & EntryMetadata)
@@ -147,6 +147,32 @@ function sourceOf(entry: unknown, options: PartialAddOptions): AddSource {
   throw invalid(name, "pass { path, content }, { path } for a directory, or { type: 'symlink', path, target }")
 }
 
+const namesOf = (path: string): readonly string[] => path.split('/').filter((part) => part !== '' && part !== '.')
+
+/** Refuses a pin that only has entries of the form `{ path }`: their caller expects them to be read from the disk. */
+class BarePaths {
+  #root: string | undefined
+  /** The first path of the current root, while all of its entries are bare. */
+  #bare: string | undefined
+
+  see(root: string, path: string, isBare: boolean): void {
+    if (root !== this.#root) {
+      this.endRoot()
+      this.#root = root
+      this.#bare = path
+    }
+    if (!isBare) this.#bare = undefined
+  }
+
+  endRoot(): void {
+    if (this.#bare !== undefined)
+      throw invalid(
+        JSON.stringify(this.#bare),
+        "{ path } reads nothing from the disk, and would pin an empty directory. For a file or a folder on the disk, use the client's upload(path). For an empty directory, pass { type: 'directory', path }",
+      )
+  }
+}
+
 /**
  * Returns a function that throws if a top-level directory continues after another entry. The peer has finished that
  * directory by then, and would pin two parts of it.
@@ -155,7 +181,7 @@ function splitDirectoryGuard(): (source: AddSource) => void {
   const directories = new Set<string>()
   let previous: string | undefined
   return ({ type, path }) => {
-    const [top = '', below] = path.split('/').filter((part) => part !== '' && part !== '.')
+    const [top = '', below] = namesOf(path)
     if (type === 'directory' || below !== undefined) {
       if (top !== previous && directories.has(top))
         throw invalid(JSON.stringify(path), `it is apart from the other entries of "${top}". Sort by path, or set wrap`)
@@ -173,6 +199,7 @@ export async function* addSourcesOf(input: AddInput, options: PartialAddOptions 
   const items = itemsOf(input)
   const isStream = items !== undefined && !Array.isArray(input)
   const guard = splitDirectoryGuard()
+  const barePaths = new BarePaths()
   // A peer reads only the first CAR file of an upload.
   const entriesMax = format === 'car' ? 1 : Number.POSITIVE_INFINITY
   const severalCars = () => invalid('several CAR files at once', 'add each in a call of its own')
@@ -186,6 +213,9 @@ export async function* addSourcesOf(input: AddInput, options: PartialAddOptions 
     if (isObject(entry)) copyMetadata(entry, source, options)
     // Entries with a `type` may repeat a name on purpose, to pin two directories of one name.
     if (!wrap && !(isObject(entry) && entry.type === source.type)) guard(source)
+    const isBare = source.type === 'directory' && isObject(entry) && entry.type === undefined
+    barePaths.see(wrap ? '' : (namesOf(source.path)[0] ?? ''), source.path, isBare)
     yield source
   }
+  barePaths.endRoot()
 }

@@ -69,6 +69,7 @@ const RESULT_KEYS: Keys<SizedPin> & Keys<GlobalPinInfo> & Keys<AddedOutput> = {
   version: true,
   loss: true,
   singleCopy: true,
+  url: true,
 }
 
 /**

@@ -605,6 +605,8 @@ export interface AddedOutput {
   loss?: string
   /** Set on the last output if factor -1 has yielded a single copy in a cluster of several peers: why, and the fix. */
   singleCopy?: string
+  /** Set by the REST API on the last output of an upload with `publish`: where the gateway serves the content. */
+  url?: string
 }
 
 /** A block without its data. */

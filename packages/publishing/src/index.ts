@@ -24,6 +24,6 @@
  * ```
  */
 
-export { assertPublishable, checkNewLink, type PublishDeps } from './check/check.ts'
+export { assertPublishable, checkNewLink, checkUploadedName, type PublishDeps } from './check/check.ts'
 export { createPublishing, type Publishing } from './publishing.ts'
 export { type Entry, type RecordDeps, recordCid, recordOf, removeRecord, writeRecord } from './records.ts'

@@ -69,7 +69,6 @@ test('an entry may come alone, or in an iterable or a stream', async () => {
     [{ content: 'text' }, file('', 'text')],
     [{ path: 'a', content: '', mode: undefined, mtime: undefined }, file('a', '')],
     [{ type: 'file', path: 'a', content: 'text', size: 4 }, file('a', 'text')],
-    [{ path: 'e' }, directory('e')],
     [{ type: 'directory', path: 'e', content: [] }, directory('e')],
   ]
   for (const [entry, expected] of cases) expect(await upload(entry)).toEqual([expected])
@@ -79,8 +78,24 @@ test('an entry may come alone, or in an iterable or a stream', async () => {
   // The first three are bare chunks, which only an array may have.
   for (const all of [entries.slice(3).values(), later(...entries.slice(3))])
     expect(await upload(all)).toEqual(expected.slice(3))
-  for (const stream of [Readable.from([{ path: 'e' }]), ReadableStream.from([{ path: 'e' }])])
-    expect(await upload(stream)).toEqual([directory('e')])
+  for (const stream of [Readable.from([file('a', 'text')]), ReadableStream.from([file('a', 'text')])])
+    expect(await upload(stream)).toEqual([file('a', 'text')])
+})
+
+test('{ path } is a directory among other entries, and never a pin of empty directories', async () => {
+  const upload = await uploader()
+  const text = { path: 'd/a', content: 'text' }
+  expect(await upload([{ path: 'd' }, text, { path: 'd/e' }])).toEqual([
+    directory('d'),
+    file('d/a', 'text'),
+    directory('d/e'),
+  ])
+  expect(await upload([{ path: 'e' }, text], true)).toEqual([directory('e'), file('d/a', 'text')])
+  const folder = { path: '/some/folder' }
+  const refusal = /"\/some\/folder": .* reads nothing from the disk.* upload\(path\)/
+  for (const input of [folder, [folder, { path: '/some/other' }], [folder, text], [text, folder]])
+    await expect(upload(input)).rejects.toThrow(refusal)
+  await expect(upload(folder, true)).rejects.toThrow(refusal)
 })
 
 test.each<[string, () => unknown]>([

@@ -16,6 +16,7 @@ import {
 import { FAKE_PEER_ID, type FakeClusterApi, fakePeer } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
 import { createClient, type RestClient, RestError } from '../src/client/index.ts'
+import type { Iterated } from '../src/client/results.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
 const A: CidText = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
@@ -24,7 +25,7 @@ const OTHER = '12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN'
 
 /** The client methods that can also be implemented directly on a ClusterApi. */
 type Access = Pick<
-  RestClient,
+  Iterated<RestClient>,
   | ('id' | 'version' | 'ready' | 'peers' | 'peerAdd' | 'peerRemove' | 'repoGc')
   | ('pin' | 'pinPath' | 'pinDryRun' | 'pinPathDryRun' | 'unpin' | 'unpinPath' | 'changes')
   | ('allocations' | 'allocation' | 'statusAll' | 'status' | 'recover' | 'recoverAll' | 'explain')

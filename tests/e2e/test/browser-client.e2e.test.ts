@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import type { StateAge } from '@cluster/interface'
 import { createClient, type RestClient } from '@cluster/rest-api/client'
 import { build } from 'esbuild'
@@ -174,6 +175,15 @@ describe('the client in a cross-origin page', NEEDS_CHROMIUM, () => {
       await expect.poll(Date.now, { timeout: 10_000 }).toBeGreaterThan(expiresAt)
       expect(await upload(token, 1)).toMatch(/^401 .*has expired/)
       expect(await requested()).toEqual([CID])
+    })
+
+    it("uploads a File with the client's upload", async () => {
+      const { cid } = await page.evaluate(
+        ([host, uploadToken]) =>
+          cluster.createClient({ host, auth: { uploadToken } }).upload(new File(['a photo'], 'a.jpg')),
+        [peer.restUrl, await newToken()] as const,
+      )
+      expect(`${await buffer(backend.cat(`/ipfs/${cid}`))}`).toBe('a photo')
     })
   })
 })

@@ -18,7 +18,7 @@ it("the client uploads what ctl would, pins nothing after an invalid entry, and 
   peer.start()
   await peer.ready()
   const client = createClient({ host: peer.restUrl })
-  const rootOf = async (input: AddInput) => (await Array.fromAsync(client.add(input))).at(-1)?.cid
+  const rootOf = async (input: AddInput) => (await client.add(input)).at(-1)?.cid
   const pinned = async () => (await Array.fromAsync(client.allocations(PinType.all))).map(({ cid }) => cid).sort()
 
   const text = 'hello world\n'
@@ -48,10 +48,14 @@ it("the client uploads what ctl would, pins nothing after an invalid entry, and 
   }
   await expect(Array.fromAsync(client.add(broken()), () => reported.resolve())).rejects.toThrow('unknown key')
 
-  const [, example = ''] = /## The client\s+```ts\n([\s\S]*?)```/.exec(await readFile(README, 'utf8')) ?? []
-  const program = example.replace('http://127.0.0.1:9094', peer.restUrl)
-  // Otherwise the example would use the default address, where a real peer may run.
-  expect(program).toContain(peer.restUrl)
+  await expect(client.upload(tree, { publish: true })).rejects.toThrow(
+    'nothing was added, because this peer has no gateway',
+  )
+
+  const [, example = ''] = /### Adding entries\s+```ts\n([\s\S]*?)```/.exec(await readFile(README, 'utf8')) ?? []
+  const program = `import { createClient, PinType } from '@cluster/rest-api/client'
+const client = createClient({ host: '${peer.restUrl}' })
+${example}`
   const flags = ['--input-type=module', '--eval', program]
   const { stdout } = await promisify(execFile)(process.execPath, flags, { cwd: import.meta.dirname })
   const [, site] = /^added (\w+) site$/m.exec(stdout) ?? []

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { environmentOf, Program, reservePortOffset } from '../../../tools/local-cluster/testing.ts'
+import { openLink } from '../src/gateway.ts'
 import { ADD_A_FILE, IMPORT_EXAMPLE, INSTALL, inlineCommand, README, ROOT, START, TEST } from '../src/readme.ts'
 
 /*
@@ -55,7 +56,10 @@ it('`pnpm start` runs three peers, which store files from the command line and f
   expect(peers.match(/Sees 2 other peers/g), peers).toHaveLength(3)
 
   await writeFile(join(project, 'example.mjs'), withOffset(IMPORT_EXAMPLE))
-  expect(await run('cid=$(node project/example.mjs)\nipfs-cluster-ctl cat $cid')).toBe('hello from code')
+  const [cid, url = ''] = (await run('node project/example.mjs')).trim().split(' ')
+  expect(await run(`ipfs-cluster-ctl cat ${cid}`)).toBe('hello, cluster\n')
+  const { body, disposition } = await openLink(url)
+  expect([`${body}`, disposition]).toEqual(['hello, cluster\n', expect.stringContaining('filename="hello.txt"')])
 
   expect(await cluster.end('SIGINT'), cluster.output).toBe(0)
 })

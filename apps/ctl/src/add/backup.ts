@@ -11,7 +11,7 @@ import {
   pinMarks,
   replicasIn,
 } from '@cluster/interface'
-import { type RestClient, RestError } from '@cluster/rest-api/client'
+import { type Iterated, type RestClient, RestError } from '@cluster/rest-api/client'
 import { TRUST_WINDOW_MS } from '@cluster/runtime'
 import { escapeForTerminal } from '../format/escape.ts'
 import { formatOwner } from '../side-file.ts'
@@ -35,7 +35,7 @@ const DAG_OPTIONS = [
 const MOUNTS_LENGTH_MAX = 2_000
 
 export interface Backup {
-  readonly client: Pick<RestClient, 'status' | 'verify'>
+  readonly client: Iterated<Pick<RestClient, 'status' | 'verify'>>
   readonly host: string
   readonly paths: readonly string[]
   readonly live: LiveSources

@@ -171,7 +171,7 @@ export class LiveSources {
     const { hidden, onHidden, ignores: byRules } = this.#options
     // The cache changes with each backup, so a folder that holds it would never be unchanged.
     const cache = `${relative(root, cacheFolder())}/`
-    const ignores = (path: string) => path === cache || byRules(path, root)
+    const ignores = (path: string) => path === cache || byRules?.(path, root) === true
     const onFault = (path: string, err: unknown) => this.#skip(path, err)
     for (const entry of walk(root, {
       hidden,

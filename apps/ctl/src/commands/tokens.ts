@@ -65,6 +65,7 @@ $ ipfs-cluster-ctl tokens create --upload --max-bytes 10MB --expire-in 5m`
       helpValue: 'SIZE',
       description: 'With --upload: the maximum total size of the files, such as 10MB',
     }),
+    publish: Flags.boolean({ description: 'With --upload: allow the upload to be published on the gateway' }),
   }
 
   protected override readonly printsValue = true
@@ -75,6 +76,7 @@ $ ipfs-cluster-ctl tokens create --upload --max-bytes 10MB --expire-in 5m`
     if (upload && flags.s3) throw new ClientError('', '--upload and --s3 cannot be combined. Fix: omit one of them')
     if (upload !== (maxBytes !== undefined))
       throw new ClientError('', 'an upload token needs both --upload and --max-bytes')
+    if (flags.publish && !upload) throw new ClientError('', '--publish needs --upload')
     if (upload && flags.scopes !== undefined)
       throw new ClientError('', 'an upload token has no scopes. Fix: omit --scopes')
     const scopes = flags.scopes === undefined ? undefined : choicesArgument('scopes', flags.scopes, SCOPES)
@@ -99,7 +101,9 @@ $ ipfs-cluster-ctl tokens create --upload --max-bytes 10MB --expire-in 5m`
       return remind(key, 'secret')
     }
     const created = await requireAccounts(
-      maxBytes === undefined ? client.createToken(scoped) : client.createUploadToken({ ...options, maxBytes }),
+      maxBytes === undefined
+        ? client.createToken(scoped)
+        : client.createUploadToken({ ...options, maxBytes, publish: flags.publish || undefined }),
     )
     out.value(created, ROUTES.createToken.answer.codec, ({ token }) => token)
     remind(created, 'token')

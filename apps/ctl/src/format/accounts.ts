@@ -56,13 +56,15 @@ function tokenState({ maxBytes, lastUsedAt, revokedAt, expiresAt }: AccessToken,
 }
 
 export function tokenText(token: AccessToken, nowMs: number): string {
-  const { id, account, label, scopes, maxBytes, accessKeyId, createdAt, expiresAt } = token
+  const { id, account, label, scopes, maxBytes, mayPublish, accessKeyId, createdAt, expiresAt } = token
   return [
     id,
     account,
     label,
     tokenState(token, nowMs),
-    maxBytes === undefined ? `Scopes: ${scopes.join(',')}` : `Upload: up to ${bytesText(maxBytes)}`,
+    maxBytes === undefined
+      ? `Scopes: ${scopes.join(',')}`
+      : `Upload: up to ${bytesText(maxBytes)}${mayPublish ? ', may publish' : ''}`,
     `Exp: ${timeText(expiresAt)}`,
     `Created: ${timeText(createdAt)}`,
     ...(accessKeyId === undefined ? [] : [`S3 key: ${accessKeyId}`]),

@@ -11,6 +11,7 @@ import {
 } from '@cluster/interface'
 import type { AccountDeps } from '../deps.ts'
 import { freshId, type Put } from '../plan.ts'
+import { scopesOfUpload } from '../token-rights.ts'
 import type { UploadOwner } from '../upload-owner.ts'
 import { AccountRequests } from './requests.ts'
 import type { RunningBytes } from './upload-limit.ts'
@@ -81,14 +82,18 @@ function limitedOwner(owner: UploadOwner, maxBytes: number): UploadOwner {
 export const addWithToken = (
   deps: AccountDeps,
   running: RunningBytes,
-  { id, account, maxBytes = 0 }: AccessToken,
+  { id, account, maxBytes = 0, mayPublish }: AccessToken,
 ): ClusterApi['add'] =>
   async function* (sources, addOptions, options = {}) {
     const { store, clock } = deps
     checkOptions(addOptions)
+    if (!mayPublish && pinMarks(addOptions).published !== undefined)
+      throw new ClusterError('ACCESS_DENIED', {
+        why: 'this upload token cannot publish: upload without publishing, or create a token with the option publish',
+      })
     // A replayed token must not cost a log entry each time.
     if (store.tables.token(id)?.usedBy !== undefined) throw new ClusterError('TOKEN_INVALID', { why: 'used' })
-    const requests = new SeparateRequests(deps, account, ['add'])
+    const requests = new SeparateRequests(deps, account, scopesOfUpload(mayPublish))
     // The token is used up before a block is stored, so that neither repeated nor concurrent attempts exceed its limit.
     await store.commit({ type: 'redeem', id, upload: freshId(deps), at: Math.round(clock.now()) }, options)
     const limited = limitedSources(promptSources(sources, clock), maxBytes)

@@ -1,4 +1,4 @@
-import { type AccountView, type AddOptions, type AddSource, pinOf } from '@cluster/interface'
+import { type AccountView, type AddOptions, type AddSource, PinKey, pinOf } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { cidOf } from '../../../replica/test/support/cids.ts'
@@ -99,6 +99,23 @@ it('an upload token neither changes nor reveals an existing pin of its content',
   expect((await upload(view, ['text'], { name: 'theirs' }))[0]?.kept).toBeFalsy()
   expect((await alice.requests.list({})).requests).toMatchObject([{ name: 'theirs' }, { name: 'mine' }])
   await expect(view.unpin(cid)).rejects.toEqual(code('SCOPE_MISSING'))
+})
+
+it('an upload token publishes only if a token that can read has allowed that', async () => {
+  const { cluster, alice, accounts, root, uploadToken } = await withAlice()
+  const published = { metadata: { [PinKey.published]: 'true' } }
+  const wanted = { account: 'alice', maxBytes: 4, publish: true }
+  const writer = await accounts.createToken({ account: 'alice', scopes: ['add'] })
+  await expect(accounts.tokensFor(writer).create(wanted)).rejects.toEqual(code('SCOPE_MISSING'))
+
+  const plain = cluster.uploadViewOf(await uploadToken(4))
+  await expect(upload(plain, ['text'], published)).rejects.toThrow('this upload token cannot publish')
+  expect(await cidsOf(cluster)).toEqual([])
+
+  const view = cluster.uploadViewOf(accounts.authenticate((await accounts.tokensFor(root).create(wanted)).token))
+  const [{ cid = '' } = {}] = await upload(view, ['text'], published)
+  expect((await alice.pinGet(cid)).metadata[PinKey.published]).toBe(cid)
+  await expect(view.pinGet(cid)).rejects.toEqual(code('SCOPE_MISSING'))
 })
 
 it('across three peers, an upload token works once, and the last use of a token is known', async () => {

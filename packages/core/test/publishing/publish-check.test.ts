@@ -147,6 +147,7 @@ describe('an upload', () => {
     const { cluster } = await setUp()
     const api = isAccount ? await account(cluster, 'alice') : cluster
     await expect(upload(api, '.env', more)).rejects.toMatchObject({ code: 'PUBLISH_REFUSED' })
+    await expect(upload(api, '.env', { ...more, wrap: false })).rejects.toThrow('is named ".env"')
     const cid = await upload(api, 'a', more)
     expect((await api.pinGet(cid)).metadata[PinKey.published]).toBe(cid)
   })

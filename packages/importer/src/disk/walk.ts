@@ -75,17 +75,19 @@ export function statOf(path: string): BigIntStats {
 
 /** Yields the entry at `root` and all below it, parents first. Entries are sorted by name, as in `ipfs add`. */
 export function* walk(root: string, options: WalkOptions): Generator<Entry> {
+  const { ignores = () => false } = options
   const fix = options.ignores ? '. Fix: leave it out with --ignore' : '. Fix: move it out of the directory'
+  const fixAt = (below: string) => (below === '' ? '' : fix)
   /** `below` is the path relative to `root`, against which ignore rules are matched. */
   function* visit(path: string, name: string, below: string, level: number, dev?: bigint): Generator<Entry> {
     let entry: Entry
     let children: readonly string[] = []
     try {
-      entry = entryOf(path, name, below === '' ? '' : fix)
+      entry = entryOf(path, name, fixAt(below))
       if (level > LEVELS_MAX) throw new TooDeepError(`${escapeForTerminal(path)} ${TooDeepError.why}${fix}`)
       const isMount = dev !== undefined && entry.stats.dev !== dev
       if (entry.stats.isDirectory() && !(isMount && options.entersMount?.(path) === false))
-        children = childrenOf(path, (child) => options.ignores?.(below + child, root) ?? false, options.select)
+        children = childrenOf(path, (child) => ignores(below + child, root), options.select)
     } catch (err) {
       if (options.onFault === undefined) throw err
       return options.onFault(path, err)

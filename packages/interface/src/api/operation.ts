@@ -115,28 +115,29 @@ export interface Operation extends Pick<OperationDetails, 'as' | 'handler' | 'is
   readonly returns: 'value' | 'promise' | 'iterable'
 }
 
-type Line<Path extends string> = `${Method} ${Path}`
+type Line<Verb extends Method, Path extends string> = `${Verb} ${Path}`
 /** Gives the parameter of a `bodySchema` its type. */
 type WithBody = Pick<RouteDetails, 'bodySchema'>
 type NoOthers<Given, Known> = { readonly [Name in Exclude<keyof Given, keyof Known>]: never }
 
 /** A route with the exact types from which those of its methods derive. */
-export type Declared<Path, Who, A, More> = Omit<Route, 'path' | 'access' | 'answer' | keyof More> &
-  More & { readonly path: Path; readonly access: Who; readonly answer: A }
+export type Declared<Verb, Path, Who, A, More> = Omit<Route, 'method' | 'path' | 'access' | 'answer' | keyof More> &
+  More & { readonly method: Verb; readonly path: Path; readonly access: Who; readonly answer: A }
 
 /** A route that has no method in `ClusterApi`, because it concerns only HTTP, or is a second way to call one. */
 export function route<
+  Verb extends Method,
   Path extends `/${string}`,
   Who extends Access,
   A extends Answer<unknown>,
   const More extends RouteDetails = Record<never, never>,
 >(
-  line: Line<Path>,
+  line: Line<Verb, Path>,
   access: Who,
   text: string,
   answer: A,
   more?: More & NoOthers<More, RouteDetails> & WithBody,
-): NoInfer<Declared<Path, Who, A, More>> {
+): NoInfer<Declared<Verb, Path, Who, A, More>> {
   const [method, path] = line.split(' ')
   // The type of `line` guarantees those of its two parts.
   return { method, path, access, text, answer, query: [], ...(more?.bodySchema && { body: 'json' }), ...more } as never
@@ -144,21 +145,22 @@ export function route<
 
 /** A method of `ClusterApi` with its route. */
 export function operation<
+  Verb extends Method,
   Path extends `/${string}`,
   Who extends Access,
   A extends Answer<unknown>,
   const More extends OperationDetails = Record<never, never>,
 >(
-  line: Line<Path>,
+  line: Line<Verb, Path>,
   access: Who,
   text: string,
   answer: A,
   more?: More & NoOthers<More, OperationDetails> & WithBody,
-): NoInfer<Declared<Path, Who, A, More>> & Pick<Operation, 'returns'> {
+): NoInfer<Declared<Verb, Path, Who, A, More>> & Pick<Operation, 'returns'> {
   const isOne = answer.kind === 'one' || answer.kind === 'nothing' || 'isCollected' in answer
   const returns = more?.isSync ? 'value' : isOne ? 'promise' : 'iterable'
   // The route has all the properties of `more`.
-  return { ...route<Path, Who, A, RouteDetails>(line, access, text, answer, more), returns } as never
+  return { ...route<Verb, Path, Who, A, RouteDetails>(line, access, text, answer, more), returns } as never
 }
 
 /** A method of `ClusterApi` that has no route of its own. */

@@ -69,7 +69,7 @@ const parameter =
 // mostly because they follow Go's rules.
 export const string = parameter('string')
 const integer = parameter('integer')
-const boolean = parameter('boolean')
+export const boolean = parameter('boolean')
 const list = parameter('list')
 export const time = (name: string, text: string): Parameter =>
   string(name, `${text}: RFC 3339, or in UTC 2026-12-01 15:04 or 2026-12-01, which is the start of that day`)

@@ -54,9 +54,18 @@ async function isSaved({ consensus }: PublishDeps, text: CidText, options: Optio
   return requests.some((request) => pinMarks(request).savedFrom !== undefined)
 }
 
+const secretName = (name: string): string => `is named ${JSON.stringify(name)}, and may hold secrets`
+const refused = (cid: CidText, refusal: string) =>
+  new ClusterError('PUBLISH_REFUSED', { why: `nothing was published: ${cid} ${refusal}` })
+
+/** Checks the file name of an upload's root, which neither its DAG nor its pin has. Throws PUBLISH_REFUSED. */
+export function checkUploadedName(cid: CidText, name: string, upload: Pick<Pin, 'metadata'>): void {
+  if (pinMarks(upload).published !== undefined && privacyOf(name) === 'secret') throw refused(cid, secretName(name))
+}
+
 async function findingsOf(deps: PublishDeps, content: Content, options: Options): Promise<Findings> {
   const { cid, name } = content
-  if (privacyOf(name) === 'secret') return { refusal: `is named ${JSON.stringify(name)}, and may hold secrets` }
+  if (privacyOf(name) === 'secret') return { refusal: secretName(name) }
   if (pinMarks(content).savedFrom !== undefined || (await isSaved(deps, cid, options)))
     return { refusal: 'is a backup that "save" has made. Fix: publish only a file or a folder of it, or upload a copy' }
   // Only peers that publish load the UnixFS library for it.
@@ -76,8 +85,7 @@ async function findingsOf(deps: PublishDeps, content: Content, options: Options)
 export async function assertPublishable(deps: PublishDeps, content: Content, options: Options): Promise<void> {
   const { cid } = content
   const { refusal, hidden } = await findingsOf(deps, content, options)
-  if (refusal !== undefined)
-    throw new ClusterError('PUBLISH_REFUSED', { why: `nothing was published: ${cid} ${refusal}` })
+  if (refusal !== undefined) throw refused(cid, refusal)
   if (hidden !== undefined && !options.allowsHidden && !pinMarks(content).allowsHidden)
     throw new ClusterError('HIDDEN_ENTRIES', { cid, entries: hidden })
 }

@@ -1,9 +1,10 @@
 import type { ServerResponse } from 'node:http'
 import type { Operations } from '@cluster/interface'
-import { type AddedOutput, type AddOptions, type Clock, ClusterError, errorText, isOneOf } from '@cluster/interface'
+import { type AddedOutput, type Clock, ClusterError, errorText, isOneOf } from '@cluster/interface'
 import { addedOutput } from '@cluster/interface/api'
 import type { FastifyReply } from 'fastify'
 import { UPLOAD_SAMPLE, UPLOAD_TYPE } from '../contract/content-types.ts'
+import { booleanIn } from '../http/booleans.ts'
 import { IN_BAND, inBandLine, type ListFormat, wantsNdjson } from '../http/list-format.ts'
 import { errorBody, hijackReply, JSON_TYPE, writeError, writeJson } from '../http/raw-response.ts'
 import type { RestRequest } from '../http/rest-request.ts'
@@ -12,12 +13,12 @@ import { type ParsedAdd, parseAddOptions, sizeHintOf } from './add-options.ts'
 import { addSources, boundaryOf, carOf } from './add-sources.ts'
 import { headerToken } from './content-disposition.ts'
 import { withoutKuboNames } from './kubo-names.ts'
+import { type Adder, type PublishDeps, publishing } from './publish.ts'
 import { closeConnection, mayBeProxied, uploadFormat } from './upload-format.ts'
 import { parseUploadParts } from './upload-parts.ts'
 
-export interface AddDeps {
+export interface AddDeps extends PublishDeps {
   readonly api: Operations
-  readonly clock: Clock
 }
 
 const NO_CACHE = ['Cache-Control', 'no-cache']
@@ -42,9 +43,6 @@ const LINGER_MS = 1_000
 
 /** The methods of the cluster that add content. */
 export type Adds = Pick<Operations, 'add' | 'addCar'>
-
-/** Reads the body of an upload, and adds its content. */
-export type Adder = (request: RestRequest, options: AddOptions) => AsyncIterable<AddedOutput>
 
 export const multipartAdder = (api: Adds, boundary: string): Adder =>
   async function* (request, options) {
@@ -96,7 +94,8 @@ export interface AddResponseFormat {
  * Handles `POST /add` and `POST /add/blocks`. The response is streamed during the upload, or sent after it
  * (docs/internals/go/rest.md#adding).
  */
-export const uploadAdapters = ({ api, clock }: AddDeps) => {
+export const uploadAdapters = (deps: AddDeps) => {
+  const { api, clock } = deps
   const responder: AddResponseFormat = {
     form: (res) => (wantsNdjson(res.req) ? IN_BAND : uploadFormat(JSON_TYPE, inBandLine)),
     encode: addedOutput.encode,
@@ -111,7 +110,8 @@ export const uploadAdapters = ({ api, clock }: AddDeps) => {
   const handlerOf =
     (adderFor: (contentType: string) => Adder, { answersAtEnd = false, isGoRoute = false } = {}) =>
     async (request: RestRequest, reply: FastifyReply) => {
-      const add = adderFor(request.header('content-type'))
+      const adder = adderFor(request.header('content-type'))
+      const add = booleanIn(request.query, 'publish') ? publishing(deps, adder) : adder
       const names = withoutKuboNames(request.query)
       const parsed = parseAddOptions(names, clock, request.knownPeers)
       const res = hijackReply(reply)
@@ -224,6 +224,7 @@ const collect = async (
         'PEER_FULL',
         'UPLOAD_TOO_LARGE',
         'TOKEN_INVALID',
+        'ACCESS_DENIED',
         'NAME_CHANGED',
         'VERSION_REFUSED',
         'PUBLISH_REFUSED',

@@ -14,6 +14,7 @@ import { coalesced } from './coalesce.ts'
 import { pathParams } from './content-calls.ts'
 import type { CallOptions, Exchange } from './exchange.ts'
 import { affectsAllPins, RestError } from './rest-error.ts'
+import type { Iterated, Results } from './results.ts'
 import { optionEntries, pinOptionEntries, queryText } from './to-query.ts'
 
 type Change = BulkChange | BulkPathChange
@@ -35,7 +36,7 @@ export interface BulkCalls {
    *
    * Go peers get one request per change. Their unpins cannot be undone, and every pin is reported as `add`.
    */
-  bulk(changes: Changes, options?: Options): AsyncIterable<BulkResult>
+  bulk(changes: Changes, options?: Options): Results<BulkResult>
 }
 
 /** The number of concurrent requests to a peer that has no bulk route. */
@@ -49,7 +50,7 @@ const NO_VERSION_REMOVAL = 'the contacted peer is a Go peer, and has no versions
 
 const headers = { 'content-type': NDJSON }
 
-export function bulkCalls(exchange: Exchange): BulkCalls {
+export function bulkCalls(exchange: Exchange): Iterated<BulkCalls> {
   let probed = { hasRoute: false, validUntil: 0 }
   return {
     async *bulk(changes, options = {}) {

@@ -5,7 +5,7 @@ export type { BulkPathChange } from '../contract/bulk-json.ts'
 export type { BulkResult } from './bulk-calls.ts'
 export type { CatOptions, DownloadOptions } from './content-calls.ts'
 export type { CallOptions, ReadOptions, RemovalOptions } from './exchange.ts'
-export { cidUrl, siteUrl } from './gateway-urls.ts'
+export { cidUrl, shareArchiveUrl, shareUrl, siteUrl } from './gateway-urls.ts'
 export { type Endpoint, parseHost } from './host.ts'
 export type { UploadOptions, UploadProgress } from './plain-upload.ts'
 export {
@@ -20,10 +20,10 @@ export {
   type StatusSelection,
 } from './rest-client.ts'
 export { affectsAllPins, isTransportError, RestError } from './rest-error.ts'
+export type { Iterated, Results } from './results.ts'
 export {
-  shareArchiveUrl,
-  shareUrl,
   startSharing,
   stopSharing,
 } from './sharing.ts'
 export type { Transport, TransportRequest, TransportResponse } from './transport.ts'
+export type { Uploaded, UploadSettings, UploadSource } from './upload.ts'

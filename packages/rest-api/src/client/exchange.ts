@@ -44,6 +44,8 @@ export interface Call extends CallOptions {
    * silently ignore the filters in the query.
    */
   readonly requiresNdjson?: boolean
+  /** If true, a response with any status will do. */
+  readonly isProbe?: boolean
   readonly headers?: Readonly<Record<string, string>>
 }
 
@@ -245,7 +247,7 @@ export class Exchange {
     name: N,
     call: Call & { body: AsyncIterable<Uint8Array> },
   ): AsyncIterable<ValueOf<N>> {
-    const upload = await this.#prepareUpload(call)
+    const upload = await this.#prepareUpload(name, call)
     try {
       yield* this.stream(name, { ...call, body: upload.body })
     } catch (err) {
@@ -258,7 +260,7 @@ export class Exchange {
     name: N,
     call: Call & { body: AsyncIterable<Uint8Array> },
   ): Promise<ValueOf<N>> {
-    const upload = await this.#prepareUpload(call)
+    const upload = await this.#prepareUpload(name, call)
     try {
       return await this.one(name, { ...call, body: upload.body })
     } catch (err) {
@@ -266,9 +268,9 @@ export class Exchange {
     }
   }
 
-  async #prepareUpload({ body, signal }: CallOptions & { body: AsyncIterable<Uint8Array> }) {
+  async #prepareUpload(name: RouteName, { body, signal }: CallOptions & { body: AsyncIterable<Uint8Array> }) {
     // An upload can only be read once, so it cannot fail over to another host. Find a reachable host first.
-    if (this.#deps.endpoints.length > 1) await this.one('version', { signal })
+    if (this.#deps.endpoints.length > 1) await this.#findHost(name, signal)
     const content = watched(body)
     const startedAt = performance.now()
     const explain = async (err: unknown): Promise<unknown> => {
@@ -279,6 +281,13 @@ export class Exchange {
       return (await this.#answersThroughProxy()) ? cutByProxy(err, elapsedMs) : err
     }
     return { body: content.body, explain }
+  }
+
+  async #findHost(name: RouteName, signal: AbortSignal | undefined): Promise<void> {
+    if (name !== 'upload') return void (await this.one('version', { signal }))
+    // An upload token has no other route. A request without a body is refused before it uses up the token.
+    const { response } = await this.#send(name, { signal, isProbe: true })
+    await readAll(response.body)
   }
 
   /** Tells a peer that has gone away from a reverse proxy that has ended one request. */
@@ -326,6 +335,7 @@ export class Exchange {
         ...(body === undefined ? {} : { body }),
         signal: signals.length > 1 ? AbortSignal.any(signals) : signals[0],
       })
+      if (call.isProbe) return response
       const age = call.onAge === undefined ? undefined : parseAge(response.header)
       if (age !== undefined) call.onAge?.(age)
       const expected =

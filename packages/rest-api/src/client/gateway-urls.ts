@@ -1,6 +1,6 @@
 /** The URLs of content on a gateway. Each is checked with the rules by which the gateway routes it. */
 
-import { type CidText, type GatewayInfo, hostRouter, type Site, type SiteAddress } from '@cluster/interface'
+import { type CidText, type GatewayInfo, hostRouter, type Share, type Site, type SiteAddress } from '@cluster/interface'
 
 /** A CIDv1 in base32 or base36 that fits into a DNS label. */
 const DNS_LABEL_CID = /^[bk][a-z0-9]{1,62}$/
@@ -40,3 +40,26 @@ export function siteUrl(gateway: GatewayInfo, site: SiteAddress, others: readonl
   const isHidden = others.some((other) => other.host === host && other.cid !== undefined)
   return route.subdomain === site.subdomain && !isHidden ? urlAt(host) : undefined
 }
+
+/** A raw CID is always a file. Otherwise, reading the content of every share would make a list slow. */
+const looksLikeFile = (cid: CidText, name: string): boolean => cid.startsWith('bafk') || /\.[a-z]\w{0,9}$/i.test(name)
+
+/** The URL of a published CID. That of a file has its name, under which browsers save it. */
+export function shareUrl(
+  gateway: GatewayInfo,
+  { cid, name }: Pick<Share, 'cid' | 'name'>,
+  isFile = looksLikeFile(cid, name),
+): string | undefined {
+  const url = cidUrl(gateway, cid)
+  return url !== undefined && isFile && name !== '' ? `${url}?${filenameQuery(name)}` : url
+}
+
+/** The URL of a published directory as an archive with its name. */
+export function shareArchiveUrl(gateway: GatewayInfo, { cid, name }: Pick<Share, 'cid' | 'name'>): string | undefined {
+  const url = cidUrl(gateway, cid)
+  return url && `${url}?format=tar&${filenameQuery(`${name || cid}.tar`)}`
+}
+
+/** Chat programs end a link at some of the characters that `encodeURIComponent` leaves. */
+const filenameQuery = (name: string): string =>
+  `filename=${encodeURIComponent(name.toWellFormed()).replace(/[!'()*]/g, (char) => `%${char.charCodeAt(0).toString(16)}`)}`

@@ -1,6 +1,7 @@
 import type { PinEdit, PinSelection, Purged, RestoredPin } from '@cluster/interface'
 import { editJson } from '@cluster/interface/api'
 import type { CallOptions } from './exchange.ts'
+import type { Results } from './results.ts'
 import type { RouteCalls } from './route-calls.ts'
 
 /** Methods for the history of unpinned and overwritten pins. Go peers respond with 404. */
@@ -13,7 +14,7 @@ export interface HistoryCalls {
     selection: PinSelection,
     edit: PinEdit,
     options?: { readonly isDryRun?: boolean } & CallOptions,
-  ): AsyncIterable<RestoredPin>
+  ): Results<RestoredPin>
   /**
    * Allows unpinned content to be garbage collected now, by ending its grace period. Applies to the content that
    * `operation` unpinned, or to all unpinned content if no operation is given. If a peer's result has an `error`, that

@@ -1,6 +1,7 @@
 import { incrementalUpload } from './incremental-upload.ts'
 import { rejectUnknown } from './known-options.ts'
 import { createNodeTransport, type NodeTransportOptions, TRANSPORT_OPTIONS } from './node-transport.ts'
+import { readPath } from './read-path.ts'
 import { CLIENT_OPTIONS, type ClientOptions, clientWith, type RestClient } from './rest-client.ts'
 
 export * from './common.ts'
@@ -15,5 +16,5 @@ export const createClient = (options: NodeClientOptions = {}): RestClient => {
   rejectUnknown('client', options, [...CLIENT_OPTIONS, ...(options.transport ? [] : TRANSPORT_OPTIONS)])
   const own = Object.entries(options).filter(([name]) => TRANSPORT_OPTIONS.some((each) => each === name))
   const transport = options.transport ?? createNodeTransport(Object.fromEntries(own))
-  return clientWith(incrementalUpload, { ...options, transport })
+  return clientWith({ uploader: incrementalUpload, readPath }, { ...options, transport })
 }

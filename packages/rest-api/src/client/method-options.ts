@@ -5,6 +5,7 @@
 
 import { QUOTA_NAMES } from '@cluster/interface'
 import { keys, PIN_OPTIONS } from './known-options.ts'
+import { SHARED_OPTIONS } from './upload.ts'
 
 /** An argument that has no options. */
 const _ = undefined
@@ -28,6 +29,7 @@ const CONDITIONS = ['isUnderReplicated', 'isUnavailable', 'isDegraded', 'isMispl
 
 export const METHOD_OPTIONS = {
   add: [_, PIN_OPTIONS, call(...UPLOAD)],
+  upload: [_, call(...UPLOAD, ...SHARED_OPTIONS, 'publish')],
   addCar: [_, PIN_OPTIONS, call(...UPLOAD, 'fileName')],
   allocations: [_, read(...SELECTION, 'skip', 'isNewestFirst', 'isLargestFirst', 'onUnknownSizes', 'expiresBefore')],
   changes: [read('since')],
@@ -59,7 +61,7 @@ export const METHOD_OPTIONS = {
   setQuota: [_, QUOTA, CALL],
   createToken: [TOKEN, CALL],
   createS3Key: [TOKEN, CALL],
-  createUploadToken: [keys('account', 'maxBytes', 'expiresAt', 'label'), CALL],
+  createUploadToken: [keys('account', 'maxBytes', 'publish', 'expiresAt', 'label'), CALL],
   requests: [keys(...FILTERS, 'cids', 'match', 'statuses', 'withCount'), CALL],
   setNamedPin: [_, _, PIN_OPTIONS, call('keep', 'follows')],
 

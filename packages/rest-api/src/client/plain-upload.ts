@@ -30,9 +30,15 @@ export interface Upload extends UploadOptions {
 
 export type Uploader = (exchange: Exchange, upload: Upload) => AsyncIterable<AddedOutput>
 
+const sendAll =
+  (route: 'add' | 'upload'): Uploader =>
+  (exchange, { sources, query, signal }) => {
+    const boundary = crypto.randomUUID()
+    const headers = { 'content-type': `multipart/form-data; boundary=${boundary}` }
+    return exchange.uploaded(route, { signal, query, headers, body: multipartBody(sources, boundary) })
+  }
+
 /** Sends all of the content to `POST /add`. */
-export const plainUpload: Uploader = (exchange, { sources, query, signal }) => {
-  const boundary = crypto.randomUUID()
-  const headers = { 'content-type': `multipart/form-data; boundary=${boundary}` }
-  return exchange.uploaded('add', { signal, query, headers, body: multipartBody(sources, boundary) })
-}
+export const plainUpload: Uploader = sendAll('add')
+/** Sends all of the content to `POST /upload`, the only route of an upload token. */
+export const tokenUpload: Uploader = sendAll('upload')

@@ -29,12 +29,18 @@ import { type Endpoint, parseHost } from './host.ts'
 import { type Keys, keys, type MethodOptions, rejectUnknown, withKnownOptions } from './known-options.ts'
 import { METHOD_OPTIONS } from './method-options.ts'
 import { type OperatorCalls, operatorCalls } from './operator-calls.ts'
-import { plainUpload, type Upload, type Uploader, type UploadOptions } from './plain-upload.ts'
+import { plainUpload, tokenUpload, type Upload, type Uploader, type UploadOptions } from './plain-upload.ts'
+import { type Iterated, type Results, withAwaitableWrites } from './results.ts'
 import { type RouteCalls, routeCalls } from './route-calls.ts'
 import { addOptionEntries, type Entry, metadataEntries, pinOptionEntries, queryText } from './to-query.ts'
 import type { Transport } from './transport.ts'
+import { noDisk, type PathReader, type UploadCalls, type UploadSettings, uploadCalls } from './upload.ts'
 
-export type Credentials = { readonly user: string; readonly password: string } | { readonly token: string }
+export type Credentials =
+  | { readonly user: string; readonly password: string }
+  | { readonly token: string }
+  /** Allows one call of `upload` or `add`. */
+  | { readonly uploadToken: string }
 
 export interface ClientOptions {
   /**
@@ -129,17 +135,24 @@ export interface PinSelection extends ReadOptions, SelectionOptions {
  * The methods whose arguments differ from those that derive from their routes (`RouteCalls`).
  * A new route needs no entry. Each entry has a row in `METHOD_OPTIONS`.
  */
-interface DeclaredCalls extends OperatorCalls, BulkCalls, HistoryCalls, ContentCalls, AccountCalls, GatewayCalls {
+interface DeclaredCalls
+  extends OperatorCalls,
+    BulkCalls,
+    HistoryCalls,
+    ContentCalls,
+    AccountCalls,
+    GatewayCalls,
+    UploadCalls {
   /** Limits the background copying of the whole cluster, or with undefined removes the limit. */
   movesLimit(bytesPerSecond: number | undefined, options?: CallOptions): Promise<void>
   peerAdd(peer: PeerId, options?: CallOptions): Promise<PeerInfo>
-  add(sources: AddInput, add?: Partial<AddOptions>, options?: UploadOptions): AsyncIterable<AddedOutput>
+  add(sources: AddInput, add?: Partial<AddOptions>, options?: UploadOptions): Results<AddedOutput>
   /** `fileName` is the name reported in the response. It defaults to the name of the pin. */
   addCar(
     car: AsyncIterable<Uint8Array>,
     add?: Partial<AddOptions>,
     options?: UploadOptions & { readonly fileName?: string },
-  ): AsyncIterable<AddedOutput>
+  ): Results<AddedOutput>
   /** `filter` is a bitmask of PinType values. */
   allocations(filter: number, options?: PinSelection): AsyncIterable<SizedPin>
   /**
@@ -163,7 +176,7 @@ interface DeclaredCalls extends OperatorCalls, BulkCalls, HistoryCalls, ContentC
    * Compares the pinset with the pins in each peer's IPFS daemon. Missing and corrupt blocks are fetched from other
    * peers. Yields each peer's result as soon as that peer has finished.
    */
-  verify(options?: VerifyOptions & CallOptions): AsyncIterable<PinsetCheck>
+  verify(options?: VerifyOptions & CallOptions): Results<PinsetCheck>
 }
 
 /** The routes that have no method, because another method serves their purpose. */
@@ -177,13 +190,12 @@ const WITHOUT_METHOD = [
   'live',
   'missingBlocks',
   'addBlocks',
-  'upload',
   'merge',
 ] as const
 
 /**
  * A client with a method for each route of the REST API. Methods throw RestError. A method that returns an async
- * iterable sends its request when the iteration starts.
+ * iterable sends its request when the iteration starts. One that returns `Results` also sends it when it is awaited.
  */
 export interface RestClient
   extends DeclaredCalls,
@@ -193,7 +205,9 @@ export const DEFAULT_HOST = '/ip4/127.0.0.1/tcp/9094'
 
 const authorization = (auth: Credentials | undefined): Readonly<Record<string, string>> => {
   if (auth === undefined) return {}
-  rejectUnknown('auth', auth, typeof auth === 'object' && 'token' in auth ? ['token'] : ['user', 'password'])
+  const bearer = ['token', 'uploadToken'].find((key) => typeof auth === 'object' && key in auth)
+  rejectUnknown('auth', auth, bearer === undefined ? ['user', 'password'] : [bearer])
+  if ('uploadToken' in auth) return { authorization: `Bearer ${auth.uploadToken}` }
   if ('token' in auth) return { authorization: `Bearer ${auth.token}` }
   const bytes = new TextEncoder().encode(`${auth.user}:${auth.password}`)
   return { authorization: `Basic ${btoa(String.fromCharCode(...bytes))}` }
@@ -246,10 +260,35 @@ const selectionCall = (o: SelectionOptions, entries: readonly Entry[], filters: 
  */
 export function createRestClient(options: ClientOptions): RestClient {
   rejectUnknown('client', options, CLIENT_OPTIONS)
-  return clientWith(plainUpload, options)
+  return clientWith({ uploader: plainUpload, readPath: noDisk }, options)
 }
 
-export function clientWith(uploader: Uploader, options: ClientOptions): RestClient {
+/** What differs between Node and browsers, besides the transport. */
+interface Platform {
+  readonly uploader: Uploader
+  readonly readPath: PathReader
+}
+
+function addCalls(exchange: Exchange, platform: Platform, { auth }: ClientOptions) {
+  const uploader = auth !== undefined && 'uploadToken' in auth ? tokenUpload : platform.uploader
+  const send = (
+    sources: Upload['sources'],
+    add: Partial<AddOptions>,
+    { publish, ...o }: UploadOptions & Pick<UploadSettings, 'publish'> = {},
+  ) =>
+    new AllocationNames(exchange, o).stream(add, (options) => {
+      const query = queryText([...addOptionEntries(options), ['publish', publish || undefined]])
+      return uploader(exchange, { ...o, sources, options, query })
+    })
+  return {
+    add: (input, add = {}, o) => withFormatHint(send(addSourcesOf(input, add), add, o), add),
+    addCar: (content, add = {}, { fileName = add.name || 'archive.car', ...o } = {}) =>
+      withFormatHint(send([{ type: 'file', path: fileName, content }], { ...add, format: 'car' }, o), add),
+    ...uploadCalls((input, add, o) => send(addSourcesOf(input, add), add, o), platform.readPath),
+  } satisfies Iterated<Pick<DeclaredCalls, 'add' | 'addCar' | 'upload'>>
+}
+
+export function clientWith(platform: Platform, options: ClientOptions): RestClient {
   const exchange = new Exchange({
     endpoints: endpointsOf(options),
     transport: options.transport,
@@ -261,11 +300,7 @@ export function clientWith(uploader: Uploader, options: ClientOptions): RestClie
   })
   const calls = routeCalls(exchange)
   const names = (call: CallOptions | undefined) => new AllocationNames(exchange, call)
-  const upload = (sources: Upload['sources'], add: Partial<AddOptions>, o: UploadOptions | undefined) =>
-    names(o).stream(add, (resolved) =>
-      uploader(exchange, { ...o, sources, options: resolved, query: queryText(addOptionEntries(resolved)) }),
-    )
-  const client: RestClient & Partial<Pick<RouteCalls, (typeof WITHOUT_METHOD)[number]>> = {
+  const client: Iterated<RestClient> & Partial<Pick<RouteCalls, (typeof WITHOUT_METHOD)[number]>> = {
     ...calls,
     ...operatorCalls(exchange),
     ...bulkCalls(exchange),
@@ -273,12 +308,10 @@ export function clientWith(uploader: Uploader, options: ClientOptions): RestClie
     ...gatewayCalls(exchange, calls),
     ...historyCalls(calls),
     ...contentCalls(exchange),
+    ...addCalls(exchange, platform, options),
     peerNames: (o) => peerNames(exchange, o),
     movesLimit: (limit, o) => (limit === undefined ? calls.unlimitMoves(o) : calls.movesLimit(limit, o)),
     peerAdd: (peer, o) => exchange.one('peerAdd', { ...o, body: JSON.stringify({ peer_id: peer }) }),
-    add: (input, add = {}, o) => withFormatHint(upload(addSourcesOf(input, add), add, o), add),
-    addCar: (content, add = {}, { fileName = add.name || 'archive.car', ...o } = {}) =>
-      withFormatHint(upload([{ type: 'file', path: fileName, content }], { ...add, format: 'car' }, o), add),
     allocations: (filter, o = {}) =>
       exchange.stream('allocations', {
         ...callOf(o),
@@ -343,5 +376,8 @@ export function clientWith(uploader: Uploader, options: ClientOptions): RestClie
     verify: ({ cid, ...o } = {}) => (cid === undefined ? calls.verify(o) : calls.verifyCid(cid, o)),
   }
   for (const name of WITHOUT_METHOD) delete client[name]
-  return withKnownOptions(client, METHOD_OPTIONS satisfies MethodOptions<DeclaredCalls>)
+  return withKnownOptions(
+    withAwaitableWrites<RestClient>(client),
+    METHOD_OPTIONS satisfies MethodOptions<DeclaredCalls>,
+  )
 }

@@ -2,13 +2,16 @@ import type { Arguments, CONSISTENT, Options, Route, ValueIn } from '@cluster/in
 import { ROUTES, type RouteName } from '@cluster/interface/api'
 import { pathParams } from './content-calls.ts'
 import type { Call, CallOptions, Exchange, ReadOptions } from './exchange.ts'
+import type { Results } from './results.ts'
 import { optionEntries, queryText, requiredOf } from './to-query.ts'
 
-type Result<Kind, Value> = Kind extends 'one'
+type Result<Kind, Value, Method> = Kind extends 'one'
   ? Promise<Value>
   : Kind extends 'nothing'
     ? Promise<void>
-    : AsyncIterable<Kind extends 'text' ? Uint8Array : Value>
+    : [Kind, Method] extends ['stream', Exclude<Route['method'], 'GET'>]
+      ? Results<Value>
+      : AsyncIterable<Kind extends 'text' ? Uint8Array : Value>
 
 type Routes = typeof ROUTES
 
@@ -18,7 +21,7 @@ type CallOf<R extends Routes[RouteName]> = (
     options?: Options<R['query'][number], 'sent'> &
       ([Extract<R['query'][number], typeof CONSISTENT>] extends [never] ? CallOptions : ReadOptions),
   ]
-) => Result<R['answer']['kind'], ValueIn<R['answer']>>
+) => Result<R['answer']['kind'], ValueIn<R['answer']>, R['method']>
 
 /**
  * A method for each route, derived from its declaration. It takes the placeholders of the path, the required parameters,

@@ -250,7 +250,8 @@ export class Authorization {
     if (selected !== undefined && selected !== token.account)
       throw denied('only administrators can act in another account')
     if (token.maxBytes !== undefined) {
-      if (route.access !== 'upload') throw denied('an upload token only allows POST /upload')
+      if (route.access !== 'upload')
+        throw denied('an upload token only allows POST /upload, which the client uses with auth: { uploadToken }')
       return cluster.uploadViewOf?.(token) ?? notImplemented('uploadViewOf')
     }
     const scope = missingScope(route.access, token.scopes)

@@ -32,7 +32,7 @@ export const restApi: FastifyPluginAsync<ApiOptions> = async (app, options) => {
     ...bucketAdapters(cluster, api, view),
     // Accounts get the same URL as administrators.
     gateway: ({ signal }) => gatewayInfo(cluster, { signal }),
-    ...uploadAdapters({ api: view ?? api, clock }),
+    ...uploadAdapters({ api: view ?? api, clock, cluster, gateway: (o) => gatewayInfo(cluster, o) }),
   })
   const ofCluster = create()
   const ofViews = new WeakMap<AccountView, AllAdapters>()

@@ -69,8 +69,8 @@ export function tokenAdapters(cluster: ServedCluster) {
       return issuer(request).createS3Key(wanted, request.write)
     },
     createUploadToken: async (request) => {
-      const { max_bytes: maxBytes, ...body } = await bodyOf(ROUTES.createUploadToken, request)
-      return issuer(request).create({ ...commonOptions(request, body), maxBytes }, request.write)
+      const { max_bytes: maxBytes, publish, ...body } = await bodyOf(ROUTES.createUploadToken, request)
+      return issuer(request).create({ ...commonOptions(request, body), maxBytes, publish }, request.write)
     },
     revokeToken: (request) => {
       const { id = '' } = request.params

@@ -1,4 +1,5 @@
 import type { AddedOutput, AddOptions, CidText, PeerId } from '@cluster/interface'
+import { checkUploadedName } from '@cluster/publishing'
 import { Channel } from '@cluster/runtime'
 
 /** An item of the importer: the result for a file or directory, or progress, which has no CID. */
@@ -16,13 +17,13 @@ const weightOf = ({ name }: Item): number => 256 + name.length
  * as proof of success. Results keep their order, so those that follow a held one are held too.
  */
 export class Outputs implements AsyncIterable<AddedOutput> {
-  readonly #options: Pick<AddOptions, 'wrap' | 'format'>
+  readonly #options: Pick<AddOptions, 'wrap' | 'format' | 'metadata'>
   readonly #holdsAll: boolean
   readonly #sent = new Channel<Item>(WEIGHT_MAX, weightOf)
   readonly #held: Item[] = []
   #weight = 0
 
-  constructor(options: Pick<AddOptions, 'wrap' | 'format'>, holdsAll = false) {
+  constructor(options: Pick<AddOptions, 'wrap' | 'format' | 'metadata'>, holdsAll = false) {
     this.#options = options
     this.#holdsAll = holdsAll
   }
@@ -31,12 +32,13 @@ export class Outputs implements AsyncIterable<AddedOutput> {
     for await (const item of this.#sent) yield { ...item, allocations: await item.allocations }
   }
 
-  /** Adds an item of the importer. */
+  /** Adds an item of the importer. Throws PUBLISH_REFUSED. */
   async report(output: Imported, allocations: Allocations): Promise<void> {
     if (output.cid === undefined) return this.push({ ...output, allocations: undefined })
     await this.moreFollows()
     const { wrap, format } = this.#options
     const isRoot = format === 'car' || (wrap ? output.name === '' : !output.name.includes('/'))
+    if (isRoot) checkUploadedName(output.cid, output.name, this.#options)
     await this.push({ ...output, allocations }, this.#holdsAll || isRoot)
   }
 

@@ -3,7 +3,7 @@ import { cidOf } from '../../../../replica/test/support/cids.ts'
 import { Outputs } from '../../../src/content/adder/outputs.ts'
 
 it('holds a bounded number of results, keeps their order, and lets keep-alives pass', async () => {
-  const outputs = new Outputs({ wrap: false, format: 'unixfs' }, true)
+  const outputs = new Outputs({ wrap: false, format: 'unixfs', metadata: {} }, true)
   const reading = Array.fromAsync(outputs, ({ name }) => name)
   const output = { cid: cidOf('a'), bytes: undefined, size: undefined }
   const names = Array.from({ length: 3_000 }, (_, i) => `${i}`)

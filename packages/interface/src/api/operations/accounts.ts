@@ -95,6 +95,7 @@ const tokenFields: s.Fields<AccessToken> = {
   revokedAt: s.nullable(time),
   parent: s.nullable(s.nonEmpty(string), "the ID of the account's token that created this one"),
   maxBytes: s.nullable(s.int64, 'for an upload token, the total size of the files that it may upload'),
+  mayPublish: s.optional(s.boolean, 'true for an upload token whose upload may be published'),
   accessKeyId: s.nullable(s.nonEmpty(string), 'set for an S3 key'),
   lastUsedAt: s.nullable(time, 'set in lists; a use through another peer can take about a minute to appear'),
 }
@@ -187,6 +188,7 @@ const uploadTokenOptions = (z: BodyZod) =>
   z.strictObject({
     ...commonTokenOptions(z, 'by default in 15 minutes, and at most in 24 hours'),
     max_bytes: z.int().min(1).describe('the total size of the files'),
+    publish: z.boolean().optional().describe('allow the upload to be published; needs the scope `read`'),
   })
 
 const REMOVE_REQUESTS = option.boolean('force', 'isForced', "also remove the account's pin requests")

@@ -8,7 +8,7 @@ import type { CidText } from '../../pin.ts'
 import type { AddedOutput, AddOptions, AddSource, BlockRef, ResolveOptions, UploadPart } from '../../ports.ts'
 import type { AbortOptions, ChangeOptions } from '../../runtime.ts'
 import { method, one, operation, route, signature, stream } from '../operation.ts'
-import { ADD_OPTIONS, CONSISTENT, option, PIN_OPTIONS, string } from '../parameters.ts'
+import { ADD_OPTIONS, boolean, CONSISTENT, option, PIN_OPTIONS, string } from '../parameters.ts'
 import * as s from '../schema.ts'
 
 /** Maximum length of the target of an uploaded symlink. */
@@ -45,6 +45,7 @@ export const addedOutput = s.named('AddedOutput', () =>
       s.string,
       'on the last line, if factor -1 has yielded a single copy in a cluster of several peers: why, and the fix. `POST /add` sends it only with `Accept: application/x-ndjson`',
     ),
+    url: s.optional(s.string, 'with `publish`, on the last line: where the gateway serves the content'),
   }),
 )
 
@@ -97,6 +98,15 @@ const SKIP_UNREADABLE = option.boolean(
   'In a tar or a listing, mark the entries that are malformed or unavailable, and go on.',
 )
 
+const UPLOAD_OPTIONS = [
+  ...ADD_OPTIONS,
+  ...PIN_OPTIONS,
+  boolean(
+    'publish',
+    'publish the content on the gateway, and report its `url`; with `hidden`, also its hidden entries',
+  ),
+]
+
 const DOWNLOAD_OPTIONS = [
   string('format', '`car` for the DAG, `raw` for its root block, or `tar` for its files.'),
   string(
@@ -117,7 +127,7 @@ export const CONTENT_OPERATIONS = {
     'Add files or a CAR file to IPFS, and pin the root.',
     { kind: 'add', codec: addedOutput } as const,
     {
-      query: [...ADD_OPTIONS, ...PIN_OPTIONS],
+      query: UPLOAD_OPTIONS,
       body: 'multipart',
       signature:
         signature<
@@ -134,7 +144,7 @@ export const CONTENT_OPERATIONS = {
     'upload',
     'Add files with an upload token, from a web page on any origin. The first attempt uses up the token.',
     { kind: 'add', codec: addedOutput } as const,
-    { query: [...ADD_OPTIONS, ...PIN_OPTIONS], body: 'multipart' },
+    { query: UPLOAD_OPTIONS, body: 'multipart' },
   ),
   missingBlocks: operation(
     'POST /blocks/missing',
@@ -160,7 +170,7 @@ export const CONTENT_OPERATIONS = {
     'Add the missing blocks of a DAG that the client has built, and pin the root.',
     { kind: 'add', codec: addedOutput } as const,
     {
-      query: [...ADD_OPTIONS, ...PIN_OPTIONS],
+      query: UPLOAD_OPTIONS,
       body: 'frames',
       signature:
         signature<
