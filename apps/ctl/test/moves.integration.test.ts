@@ -39,10 +39,21 @@ it('moves --watch says what it waits for, and ends when nothing is left', async 
 it('moves --watch does not report success while a pin still needs a copy', async () => {
   const run = await serve({
     moves: async () => IDLE,
-    replicaHealth: async () => ({ underReplicated: 3, unavailable: 1 }),
+    replicaHealth: async () => ({ underReplicated: 2, unavailable: 0 }),
   })
   expect(await run('moves', '--watch')).toMatchObject({ code: 4, stderr: expect.stringContaining('2 pins') })
   expect(await run('moves')).toMatchObject({ code: 0 })
+})
+
+it('moves --watch does not report success while the only replica of a pin is on a peer that is off', async () => {
+  const run = await serve({
+    moves: async () => IDLE,
+    replicaHealth: async () => ({ underReplicated: 3, unavailable: 3 }),
+  })
+  expect(await run('moves', '--watch')).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining('No reachable peer holds 3 of them'),
+  })
 })
 
 it('moves pause, resume and limit reach the peer, but an invalid limit does not', async () => {

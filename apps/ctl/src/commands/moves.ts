@@ -53,14 +53,17 @@ With --watch, the exit code is 4 if the copying has ended, but pins still need a
     out.value(await (flags.watch ? watch(untilDone(status), VIEW) : status()), ROUTES.moves.answer.codec, movesText)
     if (!flags.watch) return
     const counts = await client.replicaHealth()
-    // An unavailable pin has no replica to copy from.
     const { underReplicated, unavailable } = counts.faults ?? counts
-    if (underReplicated > unavailable)
-      throw new ClientError(
-        'watching the moves',
-        `nothing is being copied, but replicas are missing for ${countOf(underReplicated - unavailable, 'pin')}. If a peer has just joined, run the command again. Otherwise, see "status --under-replicated"`,
-        EXIT.warning,
-      )
+    if (underReplicated === 0) return
+    const advice =
+      unavailable > 0
+        ? `No reachable peer holds ${unavailable} of them: start the peers that are off, and run the command again`
+        : 'If a peer has just joined, run the command again'
+    throw new ClientError(
+      'watching the moves',
+      `nothing is being copied, but replicas are missing for ${countOf(underReplicated, 'pin')}. ${advice}. Otherwise, see "status --under-replicated"`,
+      EXIT.warning,
+    )
   }
 }
 
