@@ -130,7 +130,7 @@ describe('the dashboard of a cluster with uploads, a site and a backup', NEEDS_C
     const before = await versions()
     await open(`pins/${before[0]}`)
     await press('Edit')
-    await page.getByLabel('Name', { exact: true }).fill('Papers')
+    await page.getByLabel(/^Name/).fill('Papers')
     await press('Save')
     await page.getByRole('heading', { name: 'Papers' }).waitFor()
     expect(await peer.ctlOk('pin', 'versions', '-q', 'Papers')).toBe(`${before.join('\n')}\n`)

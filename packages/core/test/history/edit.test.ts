@@ -83,6 +83,21 @@ describe('an edit', () => {
     expect(missing).toMatchObject([{ change: 'keep', error: expect.stringContaining('none of your pins') }])
   })
 
+  it('that renames one version renames all of its name, and gives the others none of its other changes', async () => {
+    const { cluster, set, versions } = await start()
+    await set('work', a, b, c)
+    await set('archive', a)
+    const before = await versions()
+    const results = await edit(cluster, { pins: [{ cid: c, name: 'work' }] }, { name: 'office', ...ONE })
+    expect(await versions()).toEqual(
+      before.map((each) =>
+        each.name === 'work' ? { ...each, name: 'office', ...(each.cid === c && { max: 1 }) } : each,
+      ),
+    )
+    await flat(cluster.undo(results[0]?.operation ?? ''))
+    expect(await versions()).toEqual(before)
+  })
+
   it('that also allows hidden entries is a share in the history, and its reverse a stop', async () => {
     const { cluster } = await start()
     const cid = 'bafkqaaa'

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { Field } from './controls.tsx'
 import { FormDialog, textIn } from './form-dialog.tsx'
-import { editPins, editVersion } from './pin-actions.ts'
+import { editPins } from './pin-actions.ts'
 import { entering, Metadata, PinFields, ReplicationAndExpiry } from './pin-fields.tsx'
 import { pinTexts } from './pin-texts.ts'
 import { type EditableOptions, editIn, NO_VALUES, type PinValues, valuesOf } from './pin-values.ts'
@@ -27,10 +27,10 @@ export const EditPin = (props: {
 }) => {
   const { choice, options, hasVersions, onClose } = props
   const { fields, edit } = useEdit(valuesOf(options))
-  const save = async () => (hasVersions ? editVersion(choice, edit()) : editPins([choice], edit()))
+  const save = async () => editPins([choice], edit())
   return (
     <FormDialog title={t.title} action={texts.form.save} run={save} onClose={onClose}>
-      <PinFields {...fields} />
+      <PinFields {...fields} nameHint={hasVersions ? t.renamesAll : ''} />
     </FormDialog>
   )
 }

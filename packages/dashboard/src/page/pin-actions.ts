@@ -116,12 +116,6 @@ export async function editPins(choices: readonly Choice[], edit: PinEdit): Promi
   await applySteps(longRunningClient.editPins(selectionOf(choices), edit), showEdited)
 }
 
-/** A name moves with all of its versions. Otherwise the old name would stand for older content. */
-export async function editVersion(choice: Choice, { name, ...others }: PinEdit) {
-  if (name === undefined || Object.values(others).some((value) => value !== undefined)) await editPins([choice], others)
-  if (name !== undefined) await applySteps(longRunningClient.editPins({ names: [choice.name] }, { name }), showEdited)
-}
-
 function unpinnedText(steps: readonly RestoredPin[]): string {
   const removed = steps.filter(isChange)
   const count = countPins(removed)

@@ -88,12 +88,12 @@ export const Metadata = ({ values: { metadata }, onChange }: Props) => {
 }
 
 /** All options of one pin. */
-export const PinFields = ({ values, onChange }: Props) => {
+export const PinFields = ({ values, onChange, nameHint = '' }: Props & { nameHint?: string }) => {
   const [hasMore] = useState(values.metadata.length > 0 || values.origins !== '')
   const enter = entering(onChange)
   return (
     <>
-      <Field name={t.name}>
+      <Field name={t.name} hint={nameHint}>
         <input value={values.name} onInput={enter('name')} autocomplete="off" />
       </Field>
       <ReplicationAndExpiry values={values} onChange={onChange} />

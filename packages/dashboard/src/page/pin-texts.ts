@@ -90,6 +90,7 @@ export const pinTexts = {
   edit: {
     title: 'Edit pin',
     titleOf: (n: number) => `Edit ${pins(n)}`,
+    renamesAll: 'A new name applies to all versions',
     keep: 'Unchanged',
     keepHint: 'Leave empty for no change',
     removeExpiry: 'Remove the expiry',

@@ -1,5 +1,6 @@
 import { nameOfEntry } from '@cluster/accounts'
 import {
+  type AbortOptions,
   badRequest,
   type ChangeOptions,
   isReservedKey,
@@ -43,12 +44,25 @@ export function editPins(
           )
         await steps.add(claims.map((pin) => ({ change: 'change', pin, what: '', edit })))
       }
+    for await (const rest of otherVersions(caller, [...renamed], reads)) {
+      renamed.push(...rest)
+      await steps.add(rest.map((pin) => ({ change: 'change', pin, what: '', edit: { name: edit.name } })))
+    }
     await caller.requests.assertMayRename(renamed, edit.name ?? '', reads)
     for (const chunk of chunksOf(missing())) await steps.add(chunk)
   }
   // A grace period for an account's renamed versions would take space that no quota accounts for.
   const purges = caller.account !== undefined
   return applyBulkChange(deps, caller, { command: sharingOf(edit) ?? 'edit', plan }, { ...options, purges })
+}
+
+/** A name moves with all of its versions. Otherwise the old name would stand for older content. */
+async function* otherVersions({ requests }: Caller, versions: readonly Claim[], options: AbortOptions) {
+  const name = versions[0]?.name
+  if (name === undefined) return
+  const ids = new Set(versions.map(({ request }) => request?.id))
+  for await (const chunk of requests.list({ names: [name] }, options))
+    yield chunk.filter((claim) => claim.name === name && claim.request?.keep && !ids.has(claim.request.id))
 }
 
 /** Refuses what would fail for every pin. */
