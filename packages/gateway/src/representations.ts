@@ -1,6 +1,6 @@
 // The responses for what a path leads to, in each format.
 import { carOf, type DagBlock, fileContent, readNode, tarOf, type UnixFsNode } from '@cluster/exporter'
-import type { Clock } from '@cluster/interface'
+import type { Clock, ContentDag } from '@cluster/interface'
 import { carDownload, carOptionsOf, encodeParameter, rawDownload, tarDownload } from '@cluster/rest-api/serving'
 import type { CID } from 'multiformats/cid'
 import { type Answer, type Content, type ResponseKind, refusal } from './answer.ts'
@@ -110,6 +110,8 @@ export async function dagAnswer(context: Context, entity: Entity, format: 'raw' 
   const get = dag.getterBelow(entity)
   const root = await readNode(get, entity)
   if (root.type === 'other') return notAcceptable(entity, request)
-  const tar = () => tarOf(get, root, new Date(clock.now()), { allowsParentNames: true })
-  return answerOf(request, format, tarDownload({ cid: entity.cid.toString(), tar }), 'attachment')
+  const tar: ContentDag['tar'] = ({ name } = {}) =>
+    tarOf(get, root, new Date(clock.now()), { name, allowsParentNames: true })
+  const archive = tarDownload({ cid: entity.cid.toString(), tar }, request.query.get('filename'))
+  return answerOf(request, format, archive, 'attachment')
 }

@@ -215,3 +215,14 @@ it('reports each response', async () => {
       { status: 501, kind: 'error' },
     ])
 })
+
+it('unpacks an archive under the name that its link gives, and otherwise under its CID', async () => {
+  const { source, get } = await startGateway()
+  const inner = source.directory({ 'a.txt': 'a' })
+  const folder = `/ipfs/${source.directory({ 'R&D 2026': inner })}/R%26D%202026/`
+  const pathsIn = async (query: string) => (await get(folder + query)).text.match(/[^\0]+\/a\.txt/g)
+  const [, link = ''] = /href="([^"]*)">tar</.exec((await get(folder)).text) ?? []
+  expect(await pathsIn(link.replace(/&(amp|#38);/g, '&'))).toEqual(['R&D 2026/a.txt'])
+  expect(await pathsIn('?format=tar')).toEqual([`${inner}/a.txt`])
+  expect(await pathsIn('?format=tar&filename=../up.tar')).toEqual(['.._up/a.txt'])
+})

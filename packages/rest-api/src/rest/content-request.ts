@@ -11,6 +11,7 @@ import { pathOf } from './accounts.ts'
 import type { Download } from './download.ts'
 import { bodyOf } from './json-body.ts'
 import { optionsOf } from './options.ts'
+import { topEntryOf } from './top-entry.ts'
 
 const FORMATS = ['car', 'raw', 'tar'] as const
 
@@ -96,21 +97,30 @@ export function carDownload(dag: Archived<'car'>, options: CarOptions): Download
   }
 }
 
-export const tarDownload = (dag: Archived<'tar'>): Download => ({
-  name: `${dag.cid}.tar`,
-  type: CONTENT_TYPES.tar,
-  etag: `W/"${dag.cid}.x-tar"`,
-  dagSize: dag.size,
-  read: () => dag.tar(),
-})
+const digestOf = (text: string): string => createHash('sha256').update(text).digest('base64url')
+
+/** With a `filename`, the archive unpacks under that name. Without, it does so under the CID, as gateways must. */
+export function tarDownload(dag: Archived<'tar'>, filename?: string): Download {
+  const name = topEntryOf(filename)
+  return {
+    name: `${dag.cid}.tar`,
+    type: CONTENT_TYPES.tar,
+    etag: `W/"${dag.cid}.x-tar${name === undefined ? '' : `.${digestOf(name)}`}"`,
+    dagSize: dag.size,
+    read: () => dag.tar({ name }),
+  }
+}
 
 /** Both routes that serve a tar have this option. */
 const skipsUnreadable = (query: Query): boolean => optionsOf(ROUTES.tar, query).skipsUnreadable
 
 /** A marked archive differs once the damage is repaired, so a cache must never reuse it. */
-const markedTarDownload = (dag: Archived<'tar'>, paths?: readonly string[]): Download => ({
+const markedTarDownload = (
+  dag: Archived<'tar'>,
+  only: { paths?: readonly string[]; name?: string | undefined },
+): Download => ({
   ...tarDownload(dag),
-  read: () => dag.tar({ paths, skipsUnreadable: true }),
+  read: () => dag.tar({ ...only, skipsUnreadable: true }),
   etag: `W/"${randomUUID()}"`,
 })
 
@@ -128,7 +138,8 @@ async function representationOf(api: Operations, path: string, request: RestRequ
     const dag = await api.dagAt(path, { signal })
     if (car) return carDownload(dag, car)
     if (format === 'raw') return rawDownload(dag)
-    return skipsUnreadable(query) ? markedTarDownload(dag) : tarDownload(dag)
+    const filename = query.get('filename')
+    return skipsUnreadable(query) ? markedTarDownload(dag, { name: topEntryOf(filename) }) : tarDownload(dag, filename)
   }
   const { file } = await api.dagAt(path, { signal })
   if (file) return fileDownload(file)
@@ -138,8 +149,8 @@ async function representationOf(api: Operations, path: string, request: RestRequ
 export async function partialTarOf(api: Operations, path: string, request: RestRequest): Promise<Download> {
   const { paths } = await bodyOf(ROUTES.tar, request, TAR_BODY_BYTES_MAX)
   const dag = await api.dagAt(path, { signal: request.signal })
-  if (skipsUnreadable(request.query)) return { ...markedTarDownload(dag, paths), dagSize: undefined }
-  const etag = `W/"${dag.cid}.x-tar.${createHash('sha256').update(JSON.stringify(paths)).digest('base64url')}"`
+  if (skipsUnreadable(request.query)) return { ...markedTarDownload(dag, { paths }), dagSize: undefined }
+  const etag = `W/"${dag.cid}.x-tar.${digestOf(JSON.stringify(paths))}"`
   return { ...tarDownload({ cid: dag.cid, tar: () => dag.tar({ paths }) }), etag }
 }
 

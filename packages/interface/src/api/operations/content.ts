@@ -111,7 +111,7 @@ const DOWNLOAD_OPTIONS = [
   string('format', '`car` for the DAG, `raw` for its root block, or `tar` for its files.'),
   string(
     'filename',
-    'The name under which a browser saves the response. Default: the last name of the path, or the CID.',
+    'The name under which a browser saves the response. Default: the last name of the path, or the CID. A tar unpacks under this name without `.tar`, or else under the CID.',
   ),
   string('dag-scope', 'The blocks in a CAR: `block`, `entity` or `all` (the default).'),
   string('entity-bytes', 'Limits a CAR to a range of a file, such as `0:1023` or `-1024:*`.'),
