@@ -104,7 +104,7 @@ export class Tokens implements TokenApi {
     for (const scan of [scanTokens(store.rows, options), scanTemporaryTokens(store.rows, account, options)])
       for await (const tokens of scan)
         for (const token of tokens)
-          if (token.account === (account ?? token.account) && manages(this.#holder, token))
+          if (token.account === (account ?? token.account) && manages(this.#holder, token) && !this.#isOfFormer(token))
             found.push(this.#shown(token))
     return found.sort((a, b) => a.createdAt - b.createdAt)
   }
@@ -153,6 +153,12 @@ export class Tokens implements TokenApi {
     await store.commit({ type: 'revoke', id, at: Math.round(clock.now()) }, options)
     logAccountChange(this.#deps, 'token revoked', { account: token.account, token: id }, options)
     return this.#shown(store.tables.token(id) ?? token)
+  }
+
+  /** The tokens of a removed account stay stored as revoked, so that no restore brings them back. */
+  #isOfFormer(token: TokenRecord): boolean {
+    const { tables } = this.#deps.store
+    return (tables.revokedAt(token) ?? Infinity) < (tables.account(token.account)?.createdAt ?? 0)
   }
 
   #shown(token: TokenRecord): AccessToken {

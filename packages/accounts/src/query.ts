@@ -2,6 +2,7 @@ import {
   type AbortOptions,
   badRequest,
   type NameMatch,
+  pinHasText,
   REQUEST_STATUSES,
   type RequestQuery,
   type Rows,
@@ -71,11 +72,12 @@ const MATCHERS: Readonly<Record<NameMatch, (name: string, wanted: string) => boo
 
 /** Whether a request meets all criteria of a query. */
 export function matchesQuery(request: StoredRequest, query: RequestQuery): boolean {
-  const { cids, name, match = 'exact', statuses, metadata = {}, before, after } = query
+  const { cids, name, match = 'exact', search, statuses, metadata = {}, before, after } = query
   return (
     isListed(request) &&
     (!cids?.length || cids.includes(request.cid)) &&
     (!name || MATCHERS[match](request.name, name)) &&
+    (!search || pinHasText(request, search)) &&
     (!statuses?.length || statuses.includes(request.status)) &&
     (before === undefined || request.createdAt < before) &&
     (after === undefined || request.createdAt > after) &&
@@ -121,7 +123,7 @@ class Search {
   /** Apart from their time, `total` requests match, and with `isCovered` so does every key under the prefixes. */
   #plan(): { prefixes: readonly string[]; total?: number | undefined; isCovered?: boolean } {
     const account = this.#account
-    const { cids = [], name, match = 'exact', statuses, metadata = {} } = this.#query
+    const { cids = [], name, match = 'exact', search, statuses, metadata = {} } = this.#query
     const usage = this.#tables.usage(account)
     const stored = usage.pins - (usage.entries ?? 0)
     if (stored === 0) return { prefixes: [] }
@@ -132,11 +134,11 @@ class Search {
     const selected = REQUEST_STATUSES.filter((status) => !statuses?.length || statuses.includes(status))
     const count = selected.reduce((sum, status) => sum + usage[status], 0)
     if (count === 0) return { prefixes: [] }
-    const total = name ? undefined : count
+    const total = name || search ? undefined : count
     // Reading one status after the other would miss a request that moves to a status that has been read.
     if (selected.length === REQUEST_STATUSES.length)
       return { prefixes: [KEYS.requests(account)], total, isCovered: total === stored }
-    return { prefixes: selected.map((status) => KEYS.status(account, status)), total, isCovered: !name }
+    return { prefixes: selected.map((status) => KEYS.status(account, status)), total, isCovered: total !== undefined }
   }
 
   async #read(

@@ -6,6 +6,7 @@ import {
   type AbortOptions,
   ADMIN_ACCOUNT,
   type CidText,
+  finderOf,
   type Pin,
   type PinCriteria,
   type Rows,
@@ -46,7 +47,7 @@ export function mayBeAdminVersion(rows: Rows, pin: Pick<Pin, 'cid' | 'metadata'>
   return new Tables(rows).needs(pin.cid).some(([account]) => account === ADMIN_ACCOUNT)
 }
 
-/** The versions of the administrators' named pins whose name is `name`, or contains `text` in any case. */
+/** The versions of the administrators' named pins whose name is `name`, or contains `text`. */
 export async function adminVersionCids(
   rows: Rows,
   { name, text }: PinCriteria,
@@ -60,10 +61,9 @@ export async function adminVersionCids(
         const request = tables.requestAt(ADMIN_ACCOUNT, createdAtOf(key))
         if (isVersion(request)) cids.add(request.cid)
       }
-  const part = text?.toLowerCase()
-  if (part)
+  const hasText = finderOf(text ?? '')
+  if (text)
     for await (const chunk of scanRequests(rows, ADMIN_ACCOUNT, options))
-      for (const request of chunk)
-        if (isVersion(request) && request.name.toLowerCase().includes(part)) cids.add(request.cid)
+      for (const request of chunk) if (isVersion(request) && hasText(request.name)) cids.add(request.cid)
   return cids
 }

@@ -1,5 +1,5 @@
 // Walks two trees side by side. A plain listing is a comparison with nothing.
-import type { ContentEntry, FolderOptions } from '@cluster/interface'
+import { type ContentEntry, type FolderOptions, finderOf } from '@cluster/interface'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import type { GetBlock } from './blocks.ts'
@@ -171,7 +171,10 @@ function leftOut(prefix: string, blocks: readonly Opened[]): Promise<Items> {
 
 /** Continues with the links in blocks of a directory, and with `rest`. */
 function descend(options: Options, prefix: string, blocks: readonly Opened[], rest: readonly Link[] = []): Items {
-  const links = [...blocks.flatMap((block) => linksIn(block, skips(options))), ...rest]
+  const hasText = prefix === '' && options.search ? finderOf(options.search) : undefined
+  // Only the blocks of the wanted entries are read.
+  const isWanted = (link: Link) => !hasText || isShard(link) || hasText(Buffer.from(link.name, 'latin1').toString())
+  const links = [...blocks.flatMap((block) => linksIn(block, skips(options))).filter(isWanted), ...rest]
   const [a, b] = blocks.map(({ node }) => node?.unixFs)
   // HAMTs of the same fanout have a name in the same bucket. Any other pair is matched once all its shards are read.
   const isAligned =

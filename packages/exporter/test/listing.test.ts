@@ -131,3 +131,16 @@ it('archives small files in many directories without a round trip for each', asy
   expect(await archived(root, pulling)).toHaveLength(1_200)
   expect(counts.trips).toBeLessThan(6)
 })
+
+it.each([
+  ['directory', directory],
+  ['HAMT', hamt],
+] as const)('a search finds entries of a large %s, and reads no block of the others', async (_, make) => {
+  const entries = { ...many(600, file), 'Résumé.pdf': file('cv') }
+  const others = new Set(Object.values(entries).slice(0, -1).map(String))
+  const read: GetBlock = (cid) => (others.has(String(cid)) ? Promise.reject(new Error(`read ${cid}`)) : get(cid))
+  const found = await Array.fromAsync(
+    listingOf({ get: read, cid: make(entries), name: '', blocks: [] }, { search: 'RESUME' }),
+  )
+  expect(found.flat().map(({ name }) => name)).toEqual(['Résumé.pdf'])
+})

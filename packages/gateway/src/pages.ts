@@ -67,7 +67,7 @@ async function* listing(get: GetBlock, target: Target, entity: Entity): AsyncGen
   }
   const note = entries > ENTRIES_MAX ? `Only the first ${ENTRIES_MAX} entries are shown. ` : ''
   const name = entity.names.at(-1)
-  const tar = `?format=tar${name === undefined ? '' : `&filename=${encodeName(name)}.tar`}`
+  const tar = `?format=tar${name === undefined ? '' : `&filename=${encodeURIComponent(name)}.tar`}`
   yield Buffer.from(
     `${html}</table>\n<p>${note}Download all: ${link(tar, 'tar')}, ${link('?format=car', 'CAR')}\n</html>\n`,
   )

@@ -126,6 +126,8 @@ export interface RequestQuery {
   readonly name?: string | undefined
   /** Default: `exact`. A partial match has no index, and reads the requests that the other criteria select. */
   readonly match?: NameMatch | undefined
+  /** Matches as a search of pins does. Like a partial match, it has no index. */
+  readonly search?: string | undefined
   readonly statuses?: readonly RequestStatus[] | undefined
   readonly metadata?: Readonly<Record<string, string>> | undefined
   /** Both bounds of `createdAt` are exclusive. */

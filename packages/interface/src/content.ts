@@ -40,6 +40,8 @@ export interface FolderOptions {
   readonly includesSelf?: boolean | undefined
   /** An IPFS path to compare with. Only the entries that differ are listed, at any depth. */
   readonly base?: string | undefined
+  /** Only the entries of the directory itself whose name has this text, and with `isRecursive` what is below them. */
+  readonly search?: string | undefined
   /** An entry that is malformed or unavailable is listed with an `error`, and the listing goes on. Not with `base`. */
   readonly skipsUnreadable?: boolean | undefined
 }

@@ -288,6 +288,7 @@ export {
   withoutSearchMark,
 } from './pin-kinds.ts'
 export { pinHasName, pinHasText, pinNamesOf, withNamedPins, withoutNamedPins } from './pin-names.ts'
+export { PIN_SORTS, type PinSort, pinOrders } from './pin-orders.ts'
 export { type PinTexts, pinReader } from './pin-reader.ts'
 export { storedPinJson } from './pin-writer.ts'
 export type { Pinset, PinsetPoint, PinsetView, PinWrite, StateJournal, StateListener } from './pinset.ts'
@@ -382,6 +383,7 @@ export type {
   Tracing,
 } from './runtime.ts'
 export type { DialFailure, ProviderSearch, SearchReport } from './search.ts'
+export { finderOf } from './search-text.ts'
 export {
   COMPOSITE_STATUSES,
   type GlobalPinInfo,

@@ -18,6 +18,10 @@ export const PinKey = {
   publishHidden: 'pin-publish-hidden',
   /** `true`: `publish` has made this version, and not another job, such as a backup. It serves nothing by itself. */
   fromPublish: 'published',
+  /** The name of the uploaded file or folder, which its CID lacks. Downloads and links have this name. */
+  fileName: 'pin-file-name',
+  /** `NAME/NAME...`: the files that were uploaded together, for searches. It may lack some of many. */
+  fileList: 'pin-file-list',
   /** `CID ACCOUNT...`: some of the accounts that request the CID, and then `(objects)` if only objects need it. */
   requestedBy: 'pin-requested-by',
   /** `CID OPTION...`: the administrator's own pin of a CID that accounts request. */
@@ -82,6 +86,8 @@ export const PinKey = {
 export const RECORD_KINDS = ['site', 'block', 'list', 'setting'] as const
 
 const USER_CHOICES: readonly string[] = [
+  PinKey.fileName,
+  PinKey.fileList,
   PinKey.placement,
   PinKey.published,
   PinKey.publishHidden,
@@ -118,6 +124,8 @@ export interface PinMarks {
   /** As it was sent: `publishedUntil` tells whether it applies. */
   readonly published: string | undefined
   readonly allowsHidden: boolean
+  readonly fileName: string | undefined
+  readonly fileList: readonly string[]
   readonly isFromPublish: boolean
   readonly savedFrom: string | undefined
   readonly savedOn: string | undefined
@@ -164,6 +172,8 @@ export const pinMarks = ({ metadata }: Pick<Pin, 'metadata'>): PinMarks => ({
   recordKey: metadata[PinKey.recordKey],
   published: metadata[PinKey.published],
   allowsHidden: metadata[PinKey.publishHidden] === 'true',
+  fileName: metadata[PinKey.fileName] || undefined,
+  fileList: metadata[PinKey.fileList]?.split('/') ?? [],
   isFromPublish: metadata[PinKey.fromPublish] === 'true',
   savedFrom: metadata[PinKey.savedFrom],
   savedOn: metadata[PinKey.savedOn],

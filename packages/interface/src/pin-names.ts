@@ -2,6 +2,7 @@
 
 import type { Pin } from './pin.ts'
 import { PinKey } from './pin-kinds.ts'
+import { finderOf } from './search-text.ts'
 
 type Named = Pick<Pin, 'name' | 'metadata'>
 
@@ -46,11 +47,12 @@ const CLUSTER_KEYS: ReadonlySet<string> = new Set(Object.values(PinKey))
 /** The first characters of a CID only tell its format, and the next one has few values. A search needs some more. */
 const shortestStartOf = (cid: string): number => (cid.startsWith('Qm') ? 6 : Math.min(cid.length, 10))
 
-/** Whether the text is part of a name or of a user's metadata, or the beginning of the CID, in any case. */
+/** Whether the text is part of a name, a file name or a user's metadata, or the beginning of the CID, in any case. */
 export function pinHasText(pin: Named & Pick<Pin, 'cid'>, text: string): boolean {
   const part = text.toLowerCase()
   if (part.length >= shortestStartOf(pin.cid) && pin.cid.toLowerCase().startsWith(part)) return true
   if (Object.hasOwn(pin.metadata, part)) return true
   const metadata = Object.entries(pin.metadata).filter(([key]) => !CLUSTER_KEYS.has(key))
-  return [pin.name, ...namedPinsOf(pin), ...metadata.flat()].some((each) => each.toLowerCase().includes(part))
+  const files = [PinKey.fileName, PinKey.fileList].flatMap((key) => pin.metadata[key]?.split('/') ?? [])
+  return [pin.name, ...namedPinsOf(pin), ...files, ...metadata.flat()].some(finderOf(text))
 }

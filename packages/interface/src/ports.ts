@@ -17,7 +17,7 @@ export interface PinCriteria {
   /** The earliest and latest creation time, inclusive. A pin without one counts as created at 0. */
   readonly since?: UnixNanos | undefined
   readonly until?: UnixNanos | undefined
-  /** Part of the name, the CID, or a metadata key or value, in any case. */
+  /** Part of the name, the CID, or a metadata key or value, as `finderOf` compares them. */
   readonly text?: string | undefined
   /**
    * For a caller that wants only the newest pins, and accepts them in any order. Returns the creation time before which

@@ -22,3 +22,19 @@ it("a search covers a user's metadata, but not the cluster's, which repeats the 
   expect(['team', 'sal', 'cds', 'auto', 'pin'].filter((text) => pinHasText(pin, text))).toEqual(['team', 'sal'])
   expect(pinHasText(pin, PinKey.search)).toBe(true)
 })
+
+it.each([
+  ['resume', 'Résumé', true],
+  ['RÉSUMÉ', 'Re\u0301sume\u0301', true],
+  ['istanbul', 'İstanbul', true],
+  ['하', '한글', false],
+  ['か', 'が', false],
+  ['\u0301', 'notes', false],
+])('a search for %j in the name %j is %s', (text, name, isFound) => {
+  expect(pinHasText(pinOf(V1, { name }), text)).toBe(isFound)
+})
+
+it('a search covers the names of the uploaded files, but not the keys that hold them', () => {
+  const pin = pinOf(V1, { metadata: { [PinKey.fileName]: 'Tax return.docx', [PinKey.fileList]: 'a.jpg/b.png' } })
+  expect(['return', 'b.png', 'jpg/b', 'file'].filter((text) => pinHasText(pin, text))).toEqual(['return', 'b.png'])
+})

@@ -50,15 +50,14 @@ const merged = (existing: Options, wanted: Options, metadata: Options['metadata'
   replicationFactorMax: higher(existing.replicationFactorMax, wanted.replicationFactorMax),
 })
 
-/** A newer write decides the cluster's own keys that it has. */
-const mergedWithNewer = (existing: Options, wanted: Options): Options =>
-  merged(existing, wanted, {
-    ...wanted.metadata,
-    ...without(
-      existing,
-      (key) => MARKS_OF_A_WRITE.includes(key) || (CLUSTER_KEYS.includes(key) && key in wanted.metadata),
-    ),
+/** A newer write decides the cluster's own keys that it has. A pin that keeps its name keeps that of its downloads too. */
+function mergedWithNewer(existing: Options, wanted: Options): Options {
+  const newer = without(wanted, (key) => key === PinKey.fileName && existing.name !== '')
+  return merged(existing, wanted, {
+    ...newer,
+    ...without(existing, (key) => MARKS_OF_A_WRITE.includes(key) || (CLUSTER_KEYS.includes(key) && key in newer)),
   })
+}
 
 /** Whether a pin has anything to lose. One that has expired, or only protects an upload, is about to be removed. */
 export const isLasting = (pin: Pin | undefined, clock: Pick<Clock, 'now'>): pin is Pin =>

@@ -1,4 +1,4 @@
-import type { PinCriteria } from '@cluster/interface'
+import { finderOf, type PinCriteria } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
 import {
@@ -72,7 +72,7 @@ function prefilterOf({ name, metadata = [], since, until, text }: PinCriteria) {
   const [lowerName, part] = [name?.toLowerCase(), text?.toLowerCase()]
   const [first, last] = secondsIn({ since, until })
   const mayBeInCid = part !== undefined && /^[a-z0-9]*$/.test(part)
-  const hasPart = (whole: string) => whole.toLowerCase().includes(part ?? '')
+  const hasPart = finderOf(text ?? '')
   return (record: Uint8Array): boolean => {
     const pin = searchableOf(record)
     return (

@@ -298,3 +298,26 @@ test('does not count hidden records in an offset', async () => {
     expect(await Array.fromAsync(page, ({ cid }) => cid)).toEqual(others.slice(skip, skip + 3))
   }
 })
+
+test.each([
+  ['name', ['apple', 'Éclair', 'Scan 9', 'scan 10', '']],
+  ['name-descending', ['scan 10', 'Scan 9', 'Éclair', 'apple', '']],
+  ['oldest', ['scan 10', '', 'Éclair', 'Scan 9', 'apple']],
+  ['smallest', ['apple', 'Scan 9', 'Éclair', '', 'scan 10']],
+] as const)('sorts by %s in pages', async (sort, expected) => {
+  const { api, client } = await setUp()
+  const pins = [...api.pinset.values()].slice(0, 5)
+  api.pinset.clear()
+  for (const [n, pin] of pins.entries()) {
+    const name = ['scan 10', '', 'Éclair', 'Scan 9', 'apple'][n] ?? ''
+    api.pinset.set(pin.cid, { ...pin, name, timestamp: BigInt(n + 1) * 10n ** 9n, ...(n > 0 && { size: 4 - n }) })
+  }
+  const names: string[] = []
+  for (const skip of [0, 2, 4])
+    for await (const { name } of client.allocations(PinType.all, { sort, limit: 2, skip })) names.push(name)
+  expect(names).toEqual(expected)
+  for (const bad of [{}, { limit: 1, isLargestFirst: true }, { limit: 1, isNewestFirst: true }])
+    await expect(Array.fromAsync(client.allocations(PinType.all, { sort, ...bad }))).rejects.toMatchObject({
+      status: 400,
+    })
+})

@@ -1,5 +1,6 @@
 import {
   ClusterError,
+  finderOf,
   isUnderReplicated,
   type PeerInfo,
   type Pin,
@@ -43,6 +44,4 @@ export const meetsCriteria = (pin: Pin, { name, metadata = [], since, until, tex
   metadata.every(([key, value]) => pin.metadata[key] === value) &&
   (since === undefined || (pin.timestamp ?? 0n) >= since) &&
   (until === undefined || (pin.timestamp ?? 0n) <= until) &&
-  [pin.name, pin.cid, ...Object.entries(pin.metadata).flat()].some((each) =>
-    each.toLowerCase().includes(text.toLowerCase()),
-  )
+  [pin.name, pin.cid, ...Object.entries(pin.metadata).flat()].some(finderOf(text))

@@ -6,6 +6,7 @@ import {
   type AbortOptions,
   ADMIN_ACCOUNT,
   type CidText,
+  finderOf,
   type HistoryEntry,
   type HistoryFilter,
   kindOf,
@@ -111,11 +112,11 @@ async function searchOperations(
   limit: number,
   options: AbortOptions,
 ): Promise<ReadonlySet<string>> {
-  const part = text.toLowerCase()
+  const hasText = finderOf(text)
   const ids = new Set<string>()
   for await (const entries of historyEntries(source, options))
     for (const { pin, operation } of entries)
-      if ((pin.cid === text || pin.name.toLowerCase().includes(part)) && ids.add(operation).size >= limit) return ids
+      if ((pin.cid === text || hasText(pin.name)) && ids.add(operation).size >= limit) return ids
   return ids
 }
 

@@ -119,7 +119,7 @@ export const SELECTION: readonly Parameter[] = [
   string('name', 'only pins with this name, and the versions of the named pin of this name'),
   string(
     'search',
-    'only pins with this text in their name or in metadata that a user has set, or whose CID begins with it (case-insensitive). A CID needs 10 characters, or 6 if it begins with `Qm`',
+    'only pins with this text in their name, their file names or metadata that a user has set, or whose CID begins with it. Case and accents are ignored. A CID needs 10 characters, or 6 if it begins with `Qm`',
   ),
   string('holder', 'only pins that are allocated to this peer: its ID, name or ID prefix'),
   time('after', 'only pins created at or after this time'),
@@ -141,6 +141,10 @@ export const UNKNOWN_SIZES_HEADER = 'X-Cluster-Unknown-Sizes'
 export const LARGEST = boolean(
   'largest',
   `sort largest first; pins of unknown size come last, and the response header \`${UNKNOWN_SIZES_HEADER}\` counts them. Needs \`limit\`. For later pages, \`skip\` counts matching pins; the two add up to at most 10000`,
+)
+export const SORT = string(
+  'sort',
+  'sort by `name`, `name-descending`, `oldest` or `smallest`, with pages as for `largest`. Pins without a name or a size come last',
 )
 export const EXPIRES_BEFORE = time('expires-before', 'only pins that expire at or before this time')
 

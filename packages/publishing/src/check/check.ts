@@ -65,7 +65,8 @@ export function checkUploadedName(cid: CidText, name: string, upload: Pick<Pin, 
 
 async function findingsOf(deps: PublishDeps, content: Content, options: Options): Promise<Findings> {
   const { cid, name } = content
-  if (privacyOf(name) === 'secret') return { refusal: secretName(name) }
+  const secret = [name, pinMarks(content).fileName ?? ''].find((each) => privacyOf(each) === 'secret')
+  if (secret !== undefined) return { refusal: secretName(secret) }
   if (pinMarks(content).savedFrom !== undefined || (await isSaved(deps, cid, options)))
     return { refusal: 'is a backup that "save" has made. Fix: publish only a file or a folder of it, or upload a copy' }
   // Only peers that publish load the UnixFS library for it.

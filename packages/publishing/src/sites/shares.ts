@@ -8,6 +8,7 @@ import {
   isUnsetTime,
   millisOf,
   type Pin,
+  pinMarks,
   publishedUntil,
   type Share,
   type StateReader,
@@ -60,10 +61,12 @@ export async function listShares(
       const key = `${candidate.account} ${cid}`
       const other = shares.get(key)
       const last = other === undefined ? end : Math.max(end, other.expiresAt ?? Infinity)
+      const fileName = other?.fileName ?? pinMarks(candidate).fileName
       shares.set(key, {
         cid,
         account: candidate.account,
         name: other?.name || name,
+        ...(fileName !== undefined && { fileName }),
         ...(last < Infinity && { expiresAt: last }),
       })
     }

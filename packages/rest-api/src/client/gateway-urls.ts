@@ -41,23 +41,25 @@ export function siteUrl(gateway: GatewayInfo, site: SiteAddress, others: readonl
   return route.subdomain === site.subdomain && !isHidden ? urlAt(host) : undefined
 }
 
+type Named = Pick<Share, 'cid' | 'name' | 'fileName'>
+
 /** A raw CID is always a file. Otherwise, reading the content of every share would make a list slow. */
 const looksLikeFile = (cid: CidText, name: string): boolean => cid.startsWith('bafk') || /\.[a-z]\w{0,9}$/i.test(name)
 
 /** The URL of a published CID. That of a file has its name, under which browsers save it. */
 export function shareUrl(
   gateway: GatewayInfo,
-  { cid, name }: Pick<Share, 'cid' | 'name'>,
-  isFile = looksLikeFile(cid, name),
+  { cid, name, fileName = name }: Named,
+  isFile = looksLikeFile(cid, fileName),
 ): string | undefined {
   const url = cidUrl(gateway, cid)
-  return url !== undefined && isFile && name !== '' ? `${url}?${filenameQuery(name)}` : url
+  return url !== undefined && isFile && fileName !== '' ? `${url}?${filenameQuery(fileName)}` : url
 }
 
 /** The URL of a published directory as an archive with its name. */
-export function shareArchiveUrl(gateway: GatewayInfo, { cid, name }: Pick<Share, 'cid' | 'name'>): string | undefined {
+export function shareArchiveUrl(gateway: GatewayInfo, { cid, name, fileName = name }: Named): string | undefined {
   const url = cidUrl(gateway, cid)
-  return url && `${url}?format=tar&${filenameQuery(`${name || cid}.tar`)}`
+  return url && `${url}?format=tar&${filenameQuery(`${fileName || cid}.tar`)}`
 }
 
 /** Chat programs end a link at some of the characters that `encodeURIComponent` leaves. */

@@ -31,7 +31,10 @@ export const METHOD_OPTIONS = {
   add: [_, PIN_OPTIONS, call(...UPLOAD)],
   upload: [_, call(...UPLOAD, ...SHARED_OPTIONS, 'publish')],
   addCar: [_, PIN_OPTIONS, call(...UPLOAD, 'fileName')],
-  allocations: [_, read(...SELECTION, 'skip', 'isNewestFirst', 'isLargestFirst', 'onUnknownSizes', 'expiresBefore')],
+  allocations: [
+    _,
+    read(...SELECTION, 'skip', 'isNewestFirst', 'isLargestFirst', 'sort', 'onUnknownSizes', 'expiresBefore'),
+  ],
   changes: [read('since')],
   statusAll: [_, read(...SELECTION, ...CONDITIONS, 'local')],
   statusCids: [_, STATUS],
@@ -62,7 +65,7 @@ export const METHOD_OPTIONS = {
   createToken: [TOKEN, CALL],
   createS3Key: [TOKEN, CALL],
   createUploadToken: [keys('account', 'maxBytes', 'publish', 'expiresAt', 'label'), CALL],
-  requests: [keys(...FILTERS, 'cids', 'match', 'statuses', 'withCount'), CALL],
+  requests: [keys(...FILTERS, 'cids', 'match', 'search', 'statuses', 'withCount'), CALL],
   setNamedPin: [_, _, PIN_OPTIONS, call('keep', 'follows')],
 
   shares: [call('cid')],

@@ -8,6 +8,7 @@ import type {
   PeerInfo,
   Pin,
   PinOptions,
+  PinSort,
   PinsetCheck,
   SizedPin,
   StateChange,
@@ -97,7 +98,7 @@ export interface SelectionOptions {
   /** The CID of the last item on the previous page. The last page has fewer than `limit` items. */
   readonly cursor?: CidText | undefined
   readonly name?: string | undefined
-  /** Only pins whose name or metadata contains this text, or whose CID begins with it (case-insensitive). */
+  /** Only pins whose name, file names or metadata contain this text, or whose CID begins with it. Ignores case and accents. */
   readonly search?: string | undefined
   /** Only pins that are allocated to the peer with this id. */
   readonly holder?: PeerId | undefined
@@ -125,7 +126,9 @@ export interface PinSelection extends ReadOptions, SelectionOptions {
    * pins. The two add up to at most 10,000.
    */
   readonly isLargestFirst?: boolean
-  /** With `isLargestFirst`, receives the number of matching pins whose size the peer does not know. */
+  /** Sorts pins in another order, with pages as for `isLargestFirst`. */
+  readonly sort?: PinSort | undefined
+  /** In a list by size, receives the number of matching pins whose size the peer does not know. */
   readonly onUnknownSizes?: (count: number) => void
   /** Only pins that expire at or before this time. */
   readonly expiresBefore?: UnixNanos
@@ -263,6 +266,13 @@ export function createRestClient(options: ClientOptions): RestClient {
   return clientWith({ uploader: plainUpload, readPath: noDisk }, options)
 }
 
+const orderEntries = (o: PinSelection) =>
+  [
+    ['largest', o.isLargestFirst || undefined],
+    ['newest', o.isNewestFirst || undefined],
+    ['sort', o.sort],
+  ] as const
+
 /** What differs between Node and browsers, besides the transport. */
 interface Platform {
   readonly uploader: Uploader
@@ -322,8 +332,7 @@ export function clientWith(platform: Platform, options: ClientOptions): RestClie
         ...selectionCall(o, [
           ['filter', formatTypeFilter(filter)],
           ['skip', o.skip],
-          ['largest', o.isLargestFirst || undefined],
-          ['newest', o.isNewestFirst || undefined],
+          ...orderEntries(o),
           ['expires-before', o.expiresBefore === undefined ? undefined : formatTime(o.expiresBefore)],
           ...readEntries(o),
         ]),

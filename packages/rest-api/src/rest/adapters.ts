@@ -12,7 +12,7 @@ import {
   type StatusFilter,
   type VerifyOptions,
 } from '@cluster/interface'
-import { filterBitsOf, LARGEST, NEWEST, ROUTES, SINCE, STATUS_FILTER_NAMES } from '@cluster/interface/api'
+import { filterBitsOf, NEWEST, ROUTES, SINCE, STATUS_FILTER_NAMES } from '@cluster/interface/api'
 import { canonicalCid, parsePeerId } from '@cluster/interface/forms'
 import { oneByOne } from '@cluster/runtime'
 import type { Credentials } from '../http/authentication.ts'
@@ -27,12 +27,12 @@ import { gatewayAdapters } from './gateway.ts'
 import { historyAdapters } from './history.ts'
 import { invitationAdapters } from './invitations.ts'
 import { bodyOf } from './json-body.ts'
-import { largestFirst } from './largest.ts'
 import { newestFirst } from './newest.ts'
 import { optionsOf } from './options.ts'
 import { protectedPeerAdapters } from './protected-peers.ts'
 import { requestedPinOptions } from './requested-pin-options.ts'
 import { parseSelection, selected, skipOf } from './selection.ts'
+import { sortedPage, sortOf } from './sorted.ts'
 import { createStateReads } from './state-reads.ts'
 import { replicaFilterOf, STATUS_PARALLEL, selectablePin, selectedStatuses } from './status-pages.ts'
 import { withoutRecords } from './without-records.ts'
@@ -163,8 +163,8 @@ export const createAdapters = (
       const filter = pinTypeFilter(request.query)
       const selection = parseSelection(request.query)
       const all = (criteria = selection.criteria) => api.pins(filter, { signal: request.signal, criteria })
-      if (request.query.get(LARGEST.name) === 'true')
-        return reads.list(request, () => largestFirst(all, selection, request))
+      const sort = sortOf(request.query)
+      if (sort !== undefined) return reads.list(request, () => sortedPage(sort, all, selection, request))
       if (request.query.get(NEWEST.name) === 'true') return reads.list(request, () => newestFirst(all, selection))
       const { cursor, criteria } = selection
       const skip = skipOf(request.query)

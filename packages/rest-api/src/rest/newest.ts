@@ -1,13 +1,9 @@
-import { ClusterError, type Pin, type PinCriteria, type UnixNanos } from '@cluster/interface'
+import { ClusterError, type Pin, type PinCriteria, pinOrders, type UnixNanos } from '@cluster/interface'
 import type { Selection } from './selection.ts'
 import { PAGE_MAX, selectablePin } from './status-pages.ts'
 
 /** Pins written by old peers may have no timestamp. They sort as the oldest. */
 const timeOf = ({ timestamp = 0n }: Pin): UnixNanos => timestamp
-
-/** Newest first, with ties broken by CID. */
-const byAge = (a: Pin, b: Pin): number =>
-  timeOf(a) === timeOf(b) ? (a.cid < b.cid ? -1 : 1) : timeOf(a) > timeOf(b) ? -1 : 1
 
 /**
  * Yields one page of the newest matching pins. The page starts after the pin whose CID is `cursor` and whose timestamp
@@ -28,8 +24,8 @@ export async function* newestFirst(
     kept.push(...chunk.filter((pin) => matches({ ...selectablePin(pin), created: timeOf(pin) }) && isAfterCursor(pin)))
     // Sort and trim the list when it first fills a page, and then at two pages. This bounds sorting and memory use.
     if (kept.length < (oldest === undefined ? limit : 2 * limit)) continue
-    kept = kept.sort(byAge).slice(0, limit)
+    kept = kept.sort(pinOrders.newest).slice(0, limit)
     oldest = kept.at(-1)
   }
-  yield kept.sort(byAge).slice(0, limit)
+  yield kept.sort(pinOrders.newest).slice(0, limit)
 }

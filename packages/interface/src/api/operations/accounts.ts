@@ -234,6 +234,7 @@ const REQUEST_QUERY = [
       parse: (text) => NAME_MATCHES.find((each) => each === text),
     },
   ),
+  option.string('search', 'search', 'only requests with this text, as for `GET /allocations`'),
   option.custom(option.list('status', 'statuses', 'statuses to list: queued, pinning, pinned, failed'), {
     expected: STATUSES,
     parse: (text): readonly PinRequest['status'][] => text.split(',').map(statusOf),

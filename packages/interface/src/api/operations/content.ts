@@ -219,6 +219,11 @@ export const CONTENT_OPERATIONS = {
         option.boolean('recursive', 'isRecursive', 'Also list all that is below each directory, with paths as names.'),
         option.boolean('self', 'includesSelf', 'Start with the directory itself, under the name `.`.'),
         option.string(
+          'search',
+          'search',
+          'Only the entries of the directory itself whose name has this text, ignoring case and accents.',
+        ),
+        option.string(
           'base',
           'base',
           'An IPFS path to compare with. Lists only the entries that differ, at any depth.',

@@ -54,6 +54,7 @@ const share = s.named('Share', () =>
     cid: s.cid,
     account: string,
     name: s.doc(s.string, 'the name of its pin, which may be empty'),
+    fileName: s.optional(s.string, 'the name under which it was uploaded, if its pin has recorded that'),
     expiresAt: s.optional(s.timeMs, 'when the share or its pin expires'),
   }),
 )

@@ -25,6 +25,7 @@ import {
   SELECTION,
   SINCE,
   SKIP,
+  SORT,
   STATUS_FILTER,
   UNAVAILABLE,
   UNDER_REPLICATED,
@@ -185,7 +186,7 @@ const FULL = option.boolean('full', 'isWhole', 'read every block of every pin, i
 export const PIN_OPERATIONS = {
   /** `filter` is a bitmask of PinType values. Pins are listed in key order. */
   allocations: operation('GET /allocations', 'read', 'List the pinset.', stream(storedPin), {
-    query: [PIN_TYPE_FILTER, ...SELECTION, EXPIRES_BEFORE, NEWEST, LARGEST, SKIP, CONSISTENT],
+    query: [PIN_TYPE_FILTER, ...SELECTION, EXPIRES_BEFORE, NEWEST, LARGEST, SORT, SKIP, CONSISTENT],
     hasMetadataFilter: true,
     handler: 'pins',
     signature: signature<(filter: number, options?: PinListOptions) => AsyncIterable<readonly SizedPin[]>>(),
