@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm, stat } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -47,8 +47,13 @@ it('runs three peers even after an interrupted start, suggests commands that wor
   expect(await (await fetch(`${site}README.md`)).text()).toMatch(/^# Documentation/)
   expect(await first.end('SIGINT')).toBe(0)
 
+  const file = join(data, 'peer0/service.json')
+  const config = JSON.parse(await readFile(file, 'utf8'))
+  config.api.restapi.basic_auth_credentials = { me: 'my own password' }
+  await writeFile(file, JSON.stringify(config))
   const second = start()
   await second.printed('Ctrl-C to stop all peers')
+  expect(second.output).toContain('export CLUSTER_CREDENTIALS=USER:PASSWORD')
   expect(tableOf(second.output).map(({ id }) => id)).toEqual(peers.map(({ id }) => id))
   // SIGHUP is sent when the terminal is closed.
   expect(await second.end('SIGHUP')).toBe(0)

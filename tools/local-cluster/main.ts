@@ -4,7 +4,7 @@ import { mkdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { Access, shellWord } from './access.ts'
-import { clusterAddress, initPeer, PeerProcess } from './peer-process.ts'
+import { clusterAddress, initPeer, PeerProcess, peerIdOf } from './peer-process.ts'
 import { countPeers, isInitialised, memberToJoin, PEERS_MAX, type PeerPlan, planPeers, takenPort } from './plan.ts'
 
 /** Runs a cluster of real peers on this machine: `pnpm start [--peers N] [--port-offset N] [--data DIR] [--account NAME]`. */
@@ -83,7 +83,7 @@ async function describePeer(peer: PeerProcess, access: Access): Promise<string[]
   // As in `peers ls`. The API uses raft's term, which here means a peer of `ipfs-cluster-follow`.
   const role = field(status, 'role')?.replace('follower', 'voter') ?? ''
   const rest = `127.0.0.1:${peer.plan.rest}`
-  return [peer.plan.name, field(id, 'id') ?? '', role, rest, `embedded ${ipfs}`]
+  return [peer.plan.name, peerIdOf(peer.plan), role, rest, `embedded ${ipfs}`]
 }
 
 function field(value: unknown, ...path: readonly string[]): string | undefined {
@@ -106,11 +106,13 @@ function printTable(rows: readonly string[][]): void {
     )
 }
 
-function printAdvice({ rest, gateway, s3 }: PeerPlan, { login, account, file }: Access): void {
+/** `needsPassword` is set if the user has added credentials to service.json, which may hold only their hash. */
+function printAdvice({ rest, gateway, s3 }: PeerPlan, { login, account, file }: Access, needsPassword: boolean): void {
   const host = rest === 9094 || login !== undefined ? '' : ` --host /ip4/127.0.0.1/tcp/${rest}`
   const commands = [
     `export PATH=${shellWord(join(ROOT, 'node_modules/.bin'))}:"$PATH"`,
     ...(login === undefined ? [] : [`. ${shellWord(file)}    # the credentials for ipfs-cluster-ctl and S3 clients`]),
+    ...(needsPassword ? ['export CLUSTER_CREDENTIALS=USER:PASSWORD    # a user in basic_auth_credentials'] : []),
     `ipfs-cluster-ctl${host} peers ls`,
     `ipfs-cluster-ctl${host} add --wait --name readme ${shellWord(join(ROOT, 'README.md'))}`,
     `ipfs-cluster-ctl${host} publish --name docs ${shellWord(join(ROOT, 'docs'))}`,
@@ -167,7 +169,7 @@ async function main(): Promise<void> {
     await access.addKey(account).catch((err: unknown) => {
       console.error(`\ncannot create an S3 key for ${account}: ${err instanceof Error ? err.message : err}`)
     })
-  printAdvice(first, access)
+  printAdvice(first, access, (await access.call(first, '/id')).status === 401)
   for (const peer of processes)
     void peer.closed.then((code) => {
       if (!stop.started) console.error(`${peer.plan.name} exited with code ${code}: see ${peer.logFile}`)

@@ -38,7 +38,7 @@ export async function initPeer(plan: PeerPlan, secret: string): Promise<void> {
   if (code !== 0) throw new Error(`cannot set up ${plan.name}: ${errors.trim()}`)
 }
 
-function peerIdOf(plan: PeerPlan): string {
+export function peerIdOf(plan: PeerPlan): string {
   const { id } = JSON.parse(readFileSync(join(plan.folder, 'identity.json'), 'utf8'))
   return String(id)
 }
