@@ -11,22 +11,25 @@ describe('the quota form', () => {
   it('changes only the edited limits, and removes an emptied one', () => {
     expect(changeAfter({})).toEqual({})
     expect(changeAfter({ pins: '0', rate: '' })).toEqual({ pins: 0, rate: null })
-    expect(changeAfter({ rate: '0.5' })).toEqual({ rate: 0.5 })
   })
 
   it('never shows a rounded size', () => {
-    expect([1_500_000, 1_073_741_824].map((bytes) => limitText({ bytes }, 'bytes'))).toEqual(['1.5 MB', '1073741824'])
+    expect([1_500_000, 1_073_741_824].map((bytes) => limitText({ bytes }, 'bytes'))).toEqual(['1.5 MB', '1073741824 B'])
   })
 
   it.each([
     ['1.1 kB', 1_100],
     ['2gib', 2 ** 31],
-    ['12', 12],
+    ['12 B', 12],
+    ['0', 0],
   ])('reads the size %s', (text, bytes) => expect(changeAfter({ bytes: text })).toEqual({ bytes }))
 
   it.each([
     ['bytes', '1,5 GB'],
     ['bytes', '99999 PB'],
+    ['bytes', '10'],
+    ['rate', '0.5'],
+    ['replication', '0'],
     ['pins', '-1'],
     ['pins', '1.5'],
   ])('rejects %s = %s', (name, text) => expect(() => changeAfter({ [name]: text })).toThrow(`"${text}" is not valid`))

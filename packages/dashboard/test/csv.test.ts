@@ -1,7 +1,7 @@
 import { pinOf } from '@cluster/interface'
 import { csvLine, usageCsv } from '@cluster/interface/csv'
 import { expect, test } from 'vitest'
-import { csvOf } from '../src/page/pins-csv.ts'
+import { asListed, csvOf } from '../src/page/pins-csv.ts'
 
 test.each([
   ['a,"b"\nü', '"a,""b""\nü"'],
@@ -40,4 +40,19 @@ test('a file has a byte order mark, a header and every pin once', async () => {
   expect([count, lines.length]).toEqual([5_001, 5_003])
   expect(lines[0]).toMatch(/^\ufeffcid,name,size,/)
   expect(lines.at(-2)).toBe('"c5000","",5000,,,0,0,"recursive","","{""a"":""b""}"')
+})
+
+test('a file has the order of the list, and only the selection if there is one', async () => {
+  async function* pins() {
+    for (const [cid, name] of Object.entries({ a: 'pear', b: 'apple', c: 'fig' })) yield pinOf(cid, { name })
+  }
+  const names = (...how: [Parameters<typeof asListed>[1], { cid: string; name: string }[]]) =>
+    Array.fromAsync(asListed(pins(), ...how), ({ name }) => name)
+  expect(await names('cid', [])).toEqual(['pear', 'apple', 'fig'])
+  expect(await names('name', [])).toEqual(['apple', 'fig', 'pear'])
+  const selected = [
+    { cid: 'a', name: 'another name' },
+    { cid: 'c', name: 'fig' },
+  ]
+  expect(await names('name-descending', selected)).toEqual(['fig', 'another name'])
 })

@@ -1,3 +1,4 @@
+import { ClusterError } from '@cluster/interface'
 import { expect, test } from 'vitest'
 import { summarize } from '../src/page/error-summary.ts'
 
@@ -14,6 +15,11 @@ test('a short error keeps its fix in sight', () => {
 
 test.each([
   [`${PEER} sent nothing for 120000 ms; pass --origins`, '12D3KooW…AJU5SA sent nothing for 2 minutes.'],
+  ['parameter for invalid: "soon" is not a duration', '"soon" is not a duration.'],
+  [
+    new ClusterError('QUOTA_EXCEEDED', { quota: 'bytes', limit: 10_000_000, needed: 10_002_000 }).message,
+    'Quota exceeded: the account may store 10 MB, and would need at least 2 kB more.',
+  ],
   ['timeout after 1500 ms\n  at dial', 'Timeout after 1.5 s.'],
   [`cannot dial: all addresses failed: ${'/ip4/192.0.2.1 '.repeat(20)}x`, 'Cannot dial: all addresses failed.'],
   ['x'.repeat(500), `X${'x'.repeat(239)}…`],

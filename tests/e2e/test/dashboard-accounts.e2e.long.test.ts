@@ -7,6 +7,7 @@ import { violationsOn } from '../src/accessibility.ts'
 import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { expectImage, PNG } from '../src/images.ts'
+import { expectFits } from '../src/layout.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf } from '../src/pins.ts'
 import { freePorts } from '../src/ports.ts'
@@ -44,9 +45,9 @@ function userOf(page: Page, faults: string[]) {
     },
     upload: (name: string, buffer: Buffer) =>
       page.getByLabel('Choose files').setInputFiles({ name, mimeType: 'text/plain', buffer }),
-    checkLayout: async () => {
+    checkLayout: async (view: string) => {
       expect(await violationsOn(page)).toEqual([])
-      expect(await page.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0)
+      await expectFits(page, `accounts-${view}`)
     },
   }
 }
@@ -76,6 +77,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     peer = await cluster.addPeer()
     ;[s3Port] = await freePorts(1)
     await peer.configure({
+      'api.gateway.http_listen_multiaddress': '/ip4/127.0.0.1/tcp/0',
       'api.restapi.basic_auth_credentials': { [ADMIN.user]: ADMIN.password },
       'api.s3.http_listen_multiaddress': `/ip4/127.0.0.1/tcp/${s3Port}`,
     })
@@ -101,7 +103,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await admin.type('Storage', 'lots')
     await admin.confirm('Create account')
     await admin.see('Storage: "lots" is not valid.')
-    await admin.checkLayout()
+    await admin.checkLayout('create')
     await admin.type('Storage', '1 GiB')
     await admin.page.keyboard.press('Enter')
     await admin.see('of 1.1 GB')
@@ -130,6 +132,8 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     expect(await api.tokens()).toMatchObject([
       { label: 'laptop', scopes: ['read', 'pin', 'unpin', 'add'], expiresAt: new Date('2099-01-02T03:04').getTime() },
     ])
+    await admin.see('It also logs in to this dashboard')
+    await admin.checkLayout('new-token')
     await admin.confirm('Done')
     await admin.row('laptop').getByText('Active').waitFor()
     expect(await admin.page.content()).not.toContain(token)
@@ -153,7 +157,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await alice.type('Label', 'reader')
     expect(await alice.dialog.getByLabel(/^admin/).count()).toBe(0)
     for (const scope of [/^pin/, /^unpin/, /^add/]) await alice.dialog.getByLabel(scope).uncheck()
-    await alice.checkLayout()
+    await alice.checkLayout('token-form')
     await alice.confirm('Create token')
     const secret = String(await alice.dialog.getByText(/^ipfsc_/).textContent())
     await alice.confirm('Done')
@@ -172,7 +176,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await alice.type('Size limit', 'small')
     await alice.confirm('Create upload token')
     await alice.see('Size limit: "small" is not valid.')
-    await alice.checkLayout()
+    await alice.checkLayout('upload-token-form')
     await alice.type('Size limit', '1 kB')
     await alice.confirm('Create upload token')
     const command = String(await alice.dialog.getByText(/^curl/).textContent())
@@ -183,14 +187,14 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await alice.confirm('Done')
     await alice.page.reload()
     await alice.row('one upload of up to 1 kB').getByText('Used', { exact: true }).waitFor()
-    await alice.checkLayout()
+    await alice.checkLayout('tokens')
   })
 
   it('suspends an account, which is told so, exports the usage, and resumes the account', async () => {
     await admin.press('Suspend')
     await admin.confirm('Suspend')
     await admin.see('Suspended since')
-    await admin.checkLayout()
+    await admin.checkLayout('suspended')
     await admin.follow('Accounts')
     await admin.row('alice').getByText('Suspended').waitFor()
     const [download] = await Promise.all([admin.page.waitForEvent('download'), admin.press('Export CSV')])
@@ -198,7 +202,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
       /^account,.*\r\n"alice",".+Z",".+Z",.*,30,100000,1,\r\n$/,
     )
     await alice.see('This account is suspended.')
-    await alice.checkLayout()
+    await alice.checkLayout('own-suspended')
     await alice.press('Log out')
     await logIn(token)
     await alice.dialog.getByText('This account is suspended.').waitFor()
@@ -220,7 +224,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     const [download] = await Promise.all([alice.page.waitForEvent('download'), alice.follow('notes')])
     expect(readFileSync(await download.path())).toEqual(NOTES)
     await alice.confirm('Close')
-    await alice.checkLayout()
+    await alice.checkLayout('own-pins')
   })
 
   it("previews and downloads an account's directory", async () => {
@@ -239,13 +243,32 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     for (const name of [`Download ${both}`, 'Preview dot', 'Preview read me']) await alice.press(name)
     await expectImage(alice.page, 'dot')
     await alice.see('a green dot')
-    await alice.checkLayout()
+    await alice.checkLayout('download')
     const [download] = await Promise.all([alice.page.waitForEvent('download'), alice.follow('Download as tar')])
     expect(readFileSync(await download.path()).includes(PNG)).toBe(true)
+    await alice.press('Share read me')
+    await alice.press('Create link')
+    const link = await alice.page.locator('.public-url').getAttribute('href')
+    expect(await (await fetch(String(link))).text()).toBe('a green dot')
+    await alice.press('Done')
     await alice.confirm('Close')
+    await alice.press('Remove read me')
+    await alice.confirm('Remove')
     await alice.press(`Remove ${both}`)
     await alice.confirm('Remove')
     await alice.see('Removed 2 files')
+  })
+
+  it("lets an administrator share an account's pin, in the account's name", async () => {
+    await open(admin, 'accounts/alice')
+    await admin.press('Share notes')
+    await admin.press('Create link')
+    const link = String(await admin.page.locator('.public-url').getAttribute('href'))
+    expect(await (await fetch(link)).text()).toBe(String(NOTES))
+    expect(await api.shares()).toMatchObject([{ account: 'alice', cid: CID, fileName: 'notes' }])
+    await admin.checkLayout('share')
+    await admin.press('Stop sharing')
+    await admin.see('The link to notes has ended.')
   })
 
   it("separates the administrator's pin from the requests", async () => {
@@ -280,7 +303,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await open(admin, `pins/${CID}`)
     await admin.follow('alice')
     await admin.row('notes').waitFor()
-    await admin.checkLayout()
+    await admin.checkLayout('account')
   })
 
   it('shows why a request has failed, and removes it', async () => {
@@ -299,7 +322,10 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await alice.type('Name$', 'large')
     await alice.confirm('Pin')
     await alice.page.getByLabel('Status').selectOption('failed')
-    await alice.row('large').getByText(/quota/i).waitFor()
+    await alice
+      .row('large')
+      .getByText(/may store 100 kB/)
+      .waitFor()
     await alice.row('large').getByText('This failure is final.').waitFor()
     expect(await alice.row('notes').count()).toBe(0)
     await alice.press('Remove large')
@@ -314,14 +340,10 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await alice.press('Older')
     await alice.row('notes').waitFor()
     expect(await alice.row('photo').count()).toBe(0)
-    await alice.type('Search pins', 'Photo')
-    await alice.see('No pin has exactly this name or CID.')
-    await alice.page.keyboard.type(' 2')
-    await alice.row('photo 2').waitFor()
-    expect(await alice.row('photo').count()).toBe(1)
-    await alice.page.getByLabel('Name match').selectOption('part')
+    await alice.type('Search pins', ' Phóto ')
     await alice.row('photo 24').waitFor()
-    expect(await alice.row('photo').count()).toBe(6)
+    await alice.page.keyboard.type('2')
+    await expect.poll(() => alice.row('photo').count()).toBe(6)
   })
 
   it('returns to the login after a revocation, and offers only what the next token allows', async () => {
@@ -329,8 +351,9 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await admin.see('The tokens that were created with it are revoked too.')
     await admin.confirm('Revoke')
     await admin.row('read, pin, unpin, add').getByText('Revoked').waitFor()
+    await alice.see('Your session has ended, because the token was revoked.')
     await logIn(token)
-    await alice.see('The token was revoked.')
+    await alice.see(/^The token was revoked\./)
     await Promise.all([alice.page.waitForEvent('load'), logIn(await tokenWith('read'))])
     await alice.row('photo 24').waitFor()
     expect(await navigation()).toEqual(['Pins', 'Public', 'Tokens'])
@@ -388,7 +411,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await admin.see('1099.jpg')
     await admin.press('Next')
     await admin.see('1100.jpg')
-    await admin.checkLayout()
+    await admin.checkLayout('bucket')
 
     // Her token has ended with her account.
     await alice.page.reload()
@@ -397,7 +420,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await alice.follow('photos')
     const [download] = await Promise.all([alice.page.waitForEvent('download'), alice.follow('<b>?#%.txt')])
     expect(readFileSync(await download.path(), 'utf8')).toBe('<b>?#%.txt')
-    await alice.checkLayout()
+    await alice.checkLayout('own-bucket')
   })
 
   it('says why a cluster cannot have accounts', async () => {

@@ -1,10 +1,11 @@
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { violationsOn } from '../src/accessibility.ts'
 import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
+import { expectFits } from '../src/layout.ts'
 import type { Peer } from '../src/peer.ts'
 import { addText, allocations, unpin } from '../src/pins.ts'
 
@@ -108,7 +109,7 @@ describe('the dashboard of a cluster with uploads, a site and a backup', NEEDS_C
     await see('diary.txt')
     for (const folder of ['2026', 'work']) {
       await page.goBack()
-      await page.locator('.files').getByRole('button', { name: folder }).waitFor()
+      await page.locator('.files').getByRole('button', { name: folder, exact: true }).waitFor()
     }
     await page.goBack()
     await see(`${PINS} pins`)
@@ -160,6 +161,120 @@ describe('the dashboard of a cluster with uploads, a site and a backup', NEEDS_C
     }
     const names = (await peer.ctlOk('pin', 'ls', '--search', '2 files')).match(/2 files[^|]*/g)
     expect(new Set(names).size).toBe(2)
+  })
+
+  it('finds files that were uploaded together by their names', async () => {
+    await open('add')
+    await page.reload()
+    const files = ['Résumé.pdf', 'portrait.jpg'].map((name) => ({
+      name,
+      mimeType: 'text/plain',
+      buffer: Buffer.from(name),
+    }))
+    await page.getByLabel('Choose files').setInputFiles(files)
+    await page.getByRole('link', { name: 'View pin' }).waitFor()
+    await open('pins?search=resume')
+    await see(/^1 pin$/)
+    await page.locator('.pins .what a').click()
+    await page.getByRole('link', { name: 'Résumé.pdf' }).waitFor()
+  })
+
+  it('shares one file of a backup, which is refused as a whole', async () => {
+    await open(`pins/${(await peer.ctlOk('pin', 'get', 'Papers')).trim()}?path=work/2026`)
+    await press('Share Papers')
+    await press('Create link')
+    await see('This is a backup')
+    await page.keyboard.press('Escape')
+    await press('Share diary.txt')
+    await press('Create link')
+    const link = String(await page.locator('dialog .public-url').getAttribute('href'))
+    expect([new URL(link).search, await (await fetch(link)).text()]).toEqual(['?filename=diary.txt', `day ${VERSIONS}`])
+    await press('Done')
+    expect(await page.locator('.options').textContent()).not.toContain('pin-')
+    await expectFits(page, 'backup')
+  })
+
+  it('reaches any entry of a large folder, by page and by name', async () => {
+    for (let n = 1_000; n < 1_520; n++) write('Scans', `scan ${n}.txt`, `scan ${n}`)
+    await open(`pins/${(await peer.ctlOk('add', '-r', '-Q', '--wait', join(cluster.folder, 'Scans'))).trim()}`)
+    await press('Next')
+    await see('Entries 501 to 520')
+    await page.getByRole('link', { name: 'scan 1519.txt' }).waitFor()
+    await expectFits(page, 'large-folder')
+    await page.getByLabel('Find in this directory').pressSequentially('N 1234')
+    await expect.poll(() => page.locator('.files a').allTextContents()).toEqual(['scan 1234.txt'])
+  })
+
+  it('sorts by name in both directions, and exports the selection in that order', async () => {
+    await open('pins')
+    const names = () => page.locator('.pins .what a').allTextContents()
+    await press('Name')
+    await expect.poll(async () => (await names())[0]).toMatch(/^2 files/)
+    await press('Name')
+    await expect.poll(async () => (await names())[0]).toBe('tax return 2026.pdf')
+    await page.getByLabel('Search pins').fill('.')
+    await page.waitForURL(/search=/)
+    for (const name of ['holiday.jpg', 'letter.docx']) await page.getByLabel(`Select ${name}`).check()
+    await expectFits(page, 'selection')
+    const [download] = await Promise.all([page.waitForEvent('download'), press('Export CSV')])
+    const rows = readFileSync(await download.path(), 'utf8')
+      .trimEnd()
+      .split('\r\n')
+    expect(rows.map((row) => row.split(',')[1])).toEqual(['name', '"letter.docx"', '"holiday.jpg"'])
+  })
+
+  it('shows an error in the dialog that has caused it, also that of a button', async () => {
+    await press('Edit')
+    await page.getByLabel('Expires').fill('2020-01-02')
+    await press('Save')
+    await page.getByRole('dialog').getByText('is in the past').waitFor()
+    await expectFits(page, 'edit-selection')
+    await press('Cancel')
+    await open(`pins/${(await peer.ctlOk('pin', 'get', 'diary.txt')).trim()}`)
+    await press('Share diary.txt')
+    // As on a page without HTTPS.
+    await page.evaluate(`Object.defineProperty(navigator, 'clipboard', { value: undefined })`)
+    await page.getByRole('dialog').getByRole('button', { name: /^Copy/ }).click()
+    await page.getByRole('dialog').getByText('Cannot copy').waitFor()
+    await expectFits(page, 'dialog-error')
+    await press('Done')
+  })
+
+  it('asks before a reload ends an upload', async () => {
+    await open('add')
+    await page.reload()
+    const held = Promise.withResolvers<void>()
+    await page.route('**/add?*', (route) => held.promise.then(() => route.continue()))
+    await page.getByLabel('Pin name').click()
+    await page
+      .getByLabel('Choose files')
+      .setInputFiles({ name: 'slow', mimeType: 'text/plain', buffer: Buffer.from('slow') })
+    await page.getByRole('button', { name: 'Cancel' }).waitFor()
+    const asked = page.waitForEvent('dialog')
+    await page.evaluate('setTimeout(() => location.reload())')
+    expect((await asked).type()).toBe('beforeunload')
+    await (await asked).dismiss()
+    held.resolve()
+    await page.getByRole('link', { name: 'View pin' }).waitFor()
+    await page.unrouteAll({ behavior: 'wait' })
+    await page.reload()
+  })
+
+  it.each([
+    ['overview', '', '.stat b'],
+    ['pins', 'pins', '.pins .badge'],
+    ['add', 'add', '.drop'],
+    ['public', 'public', '.public-url'],
+    ['history', 'history', '.operations li'],
+    ['peers', 'peers', 'tbody a'],
+    ['peer', 'peers/PEER', '.settings dt'],
+    ['tools', 'tools', '.tool'],
+    ['no-accounts', 'accounts', '.empty'],
+  ])('fits the view %s on phones and desktops', async (view, path, loaded) => {
+    await open(path.replace('PEER', peer.id))
+    await page.locator(loaded).first().waitFor()
+    if (view === 'add') await page.getByText(/^Options/).click()
+    await expectFits(page, view)
   })
 
   it('has no script errors', () => expect(errors).toEqual([]))

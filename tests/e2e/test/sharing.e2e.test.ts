@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
@@ -7,6 +8,7 @@ import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
 import { enableGateway } from '../src/gateway.ts'
+import { expectFits } from '../src/layout.ts'
 import type { Peer } from '../src/peer.ts'
 
 let cluster: TestCluster
@@ -140,11 +142,8 @@ describe('with one of three peers off, the dashboard', NEEDS_CHROMIUM, () => {
     page.setDefaultTimeout(10_000)
     await page.goto(`${peer.restUrl}/ui/#/${path}`)
     const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
-    /** Checks a view. With SCREENSHOTS set to a directory, also saves it there. */
     const check = async (step: string) => {
-      const folder = process.env.SCREENSHOTS
-      if (folder) await page.screenshot({ path: join(folder, `share-${width}-${step}.png`) })
-      expect(await page.evaluate('document.documentElement.scrollWidth'), step).toBeLessThanOrEqual(width)
+      await expectFits(page, `share-${step}`)
       expect(await violationsOn(page), step).toEqual([])
     }
     return { page, press, check }
@@ -155,10 +154,16 @@ describe('with one of three peers off, the dashboard', NEEDS_CHROMIUM, () => {
     return { name: download.suggestedFilename(), bytes: readFileSync(await download.path()) }
   }
 
-  it.each([1280, 390])('uploads, shares and stops sharing a document at %i pixels', async (width) => {
+  const pathsIn = ({ bytes }: { bytes: Buffer }) =>
+    execFileSync('tar', ['--quoting-style=literal', '-t'], { input: bytes, encoding: 'utf8' }).trimEnd().split('\n')
+
+  it('uploads, finds, shares and stops sharing a document, which keeps its name in a pin of another', async () => {
+    const width = 390
+    const title = 'Taxes 2026/27'
     const name = `Grüße an 李 (${width}).docx`
     const bytes = Buffer.alloc(300_000, `PK\x03\x04${width}\0`)
     const { page, press, check } = await visit(width, 'add')
+    await page.getByLabel('Pin name').fill(title)
     await page.getByLabel('Choose files').setInputFiles({ name, mimeType: 'application/octet-stream', buffer: bytes })
     await page.getByRole('link', { name: 'View pin' }).waitFor()
     await check('1-uploaded')
@@ -178,22 +183,27 @@ describe('with one of three peers off, the dashboard', NEEDS_CHROMIUM, () => {
     await page.getByRole('link', { name: 'Public' }).click()
     await page.getByRole('link', { name: url }).waitFor()
     await check('5-public')
-    await press(`Stop sharing ${name}`)
+    await press(`Stop sharing ${title}`)
     await page.getByRole('link', { name: url }).waitFor({ state: 'detached' })
     await check('6-stopped')
     // This browser has the file in its cache.
     expect((await page.goto(url))?.status()).toBe(404)
-    if (process.env.SCREENSHOTS)
-      await page.screenshot({ path: join(process.env.SCREENSHOTS, `share-${width}-7-gone.png`) })
 
-    await page.goto(`${peer.restUrl}/ui/#/pins/${(await peer.ctlOk('pin', 'get', name)).trim()}`)
+    await page.goto(`${peer.restUrl}/ui/#/pins`)
+    await page.locator('.pins .badge').first().waitFor()
+    await check('7-list')
+    await page.getByLabel('Search pins').fill(' gruße')
+    await page.getByText(/^1 pin$/).waitFor()
+    await page.getByRole('link', { name: title }).click()
     expect(await saved(page, () => page.locator('.files a').click())).toEqual({ name, bytes })
   })
 
   it('asks before it shares hidden entries, refuses secrets, and names the archive of a directory', async () => {
     const { page, press, check } = await visit(390, `pins/${await store('Fotos ü', ['a.txt', '.notes'])}`)
     const archive = page.getByRole('link', { name: 'Download as tar' })
-    expect((await saved(page, () => archive.click())).name).toBe('Fotos ü.tar')
+    const paths = ['Fotos ü', 'Fotos ü/.notes', 'Fotos ü/a.txt']
+    const own = await saved(page, () => archive.click())
+    expect([own.name, pathsIn(own)]).toEqual(['Fotos ü.tar', paths])
     await press('Share Fotos ü')
     await press('Create link')
     expect(await peer.ctlOk('sites', 'ls', '--all')).not.toContain('Fotos')
@@ -202,13 +212,19 @@ describe('with one of three peers off, the dashboard', NEEDS_CHROMIUM, () => {
     await check('8-hidden')
     await press('Create link')
     const link = page.getByRole('dialog').getByRole('link', { name: /format=tar/ })
-    expect((await saved(page, () => link.click())).name).toBe('Fotos ü.tar')
+    const shared = await saved(page, () => link.click())
+    expect([shared.name, pathsIn(shared)]).toEqual(['Fotos ü.tar', paths])
 
     await page.goto(`${peer.restUrl}/ui/#/pins/${await store('project', ['a.txt', '.git/config'])}`)
     await press('Share project')
     await press('Create link')
     expect(await page.getByRole('alert').textContent()).toContain('This contains ".git/"')
     await check('9-refused')
+    await page.keyboard.press('Escape')
+    await press('.git')
+    await press('Share config')
+    await press('Create link')
+    expect(await page.getByRole('alert').textContent()).toContain('“.git” may hold secrets')
   })
 
   it('keeps the dialog open while the peers pin the shared content again', async () => {

@@ -21,6 +21,7 @@ import {
   cancelUpload,
   droppedFiles,
   forgetUpload,
+  isRunning,
   type SelectedFile,
   startUpload,
   type UploadState,
@@ -227,12 +228,11 @@ const Upload = (state: UploadState) => {
   const done = root?.singleCopy === undefined ? t.done : t.singleCopy
   const title = { sending: t.sending, storing: t.storing, done, failed: t.failed }[phase]
   const isPlain = !entered.value.car && !entered.value['wrap-with-directory']
-  const isRunning = phase === 'sending' || phase === 'storing'
   return (
     <Panel
       title={title}
       more={
-        isRunning ? (
+        isRunning(state) ? (
           <button type="button" class="button" onClick={cancelUpload}>
             {texts.cancel}
           </button>
@@ -256,12 +256,12 @@ const Upload = (state: UploadState) => {
           </p>
         </div>
       )}
-      {nameNote !== undefined && error === undefined && root?.kept === undefined && (
+      {nameNote !== '' && error === undefined && root?.kept === undefined && (
         <div class="result">
           <p class="banner">{nameNote}</p>
         </div>
       )}
-      {isRunning && (
+      {isRunning(state) && (
         <div class="result">
           <span
             class="bar"

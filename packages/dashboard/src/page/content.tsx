@@ -6,19 +6,33 @@ import { archiveUrl, fileUrl, ipfsPath, isPathSegment } from './content-path.ts'
 import { ErrorMessage } from './error-message.tsx'
 import { useOnce } from './once.ts'
 import { Preview } from './preview.tsx'
-import { server } from './server.ts'
+import { SearchField } from './search-field.tsx'
+import { longRunningClient } from './server.ts'
+import type { Shared } from './sharing/create.ts'
+import { mayShare, ShareDialog } from './sharing/share-dialog.tsx'
+import { shareTexts } from './sharing/texts.ts'
 import { texts } from './texts.ts'
 
 const t = texts.content
-/** Maximum entries listed, since a directory may have a million files. */
-const MAX_LISTED = 500
+/** A directory may have a million entries. */
+const PAGE = 500
+/** A longer directory gets a search field. */
+const SEARCHABLE = 20
 
-/** The entries of a directory, or the file itself. */
-async function listingOf(path: string, signal: AbortSignal) {
+interface View {
+  readonly search: string
+  readonly skip: number
+}
+
+const START: View = { search: '', skip: 0 }
+
+/** One page of the entries of a directory, or the file itself. */
+async function listingOf(path: string, { search, skip }: View, signal: AbortSignal) {
   const entries: ContentEntry[] = []
-  for await (const entry of server.folder(path, { signal })) {
-    if (entries.length === MAX_LISTED) return { entries, hasMore: true }
-    entries.push(entry)
+  let seen = 0
+  for await (const entry of longRunningClient.folder(path, { signal, ...(search !== '' && { search }) })) {
+    if (entries.length === PAGE) return { entries, hasMore: true }
+    if (seen++ >= skip) entries.push(entry)
   }
   return { entries, hasMore: false }
 }
@@ -46,10 +60,26 @@ const Breadcrumbs = ({ path, onOpen, root }: Place & { root: string }) => (
   </nav>
 )
 
-const Entry = ({ entry, path, onOpen }: Place & { entry: ContentEntry }) => {
+const Entry = ({
+  entry,
+  path,
+  onOpen,
+  onShare,
+}: Place & { entry: ContentEntry; onShare: (() => void) | undefined }) => {
   const { name, size, isFolder } = entry
   const [isPreviewed, setPreviewed] = useState(false)
   const sizeText = <time>{bytes(size)}</time>
+  const share = onShare && (
+    <button
+      type="button"
+      class="plain"
+      aria-label={shareTexts.shareOne(name)}
+      title={shareTexts.shareOne(name)}
+      onClick={onShare}
+    >
+      <Icon name="link" />
+    </button>
+  )
   if (!path.every(isPathSegment))
     return (
       <li>
@@ -71,6 +101,7 @@ const Entry = ({ entry, path, onOpen }: Place & { entry: ContentEntry }) => {
         <a class="plain" href={archiveUrl(path)} download="" aria-label={t.archiveOf(name)} title={t.archiveOf(name)}>
           <Icon name="download" />
         </a>
+        {share}
       </li>
     )
   return (
@@ -91,6 +122,7 @@ const Entry = ({ entry, path, onOpen }: Place & { entry: ContentEntry }) => {
         >
           <Icon name="eye" />
         </button>
+        {share}
       </li>
       {isPreviewed && (
         <li class="preview">
@@ -101,14 +133,64 @@ const Entry = ({ entry, path, onOpen }: Place & { entry: ContentEntry }) => {
   )
 }
 
-/** A file browser for a pin's content, with previews and download links. With `place`, the caller keeps the path. */
-export const Content = ({ cid, name, place }: { cid: string; name: string; place?: Place }) => {
+const Pager = (props: { view: View; count: number; hasMore: boolean; onView: (view: View) => void }) => {
+  const { view, count, hasMore, onView } = props
+  const turn = (by: number) => () => onView({ ...view, skip: view.skip + by })
+  return (
+    <div class="actions pager">
+      <small role="status">{t.range(view.skip + 1, view.skip + count)}</small>
+      <button type="button" class="button" disabled={view.skip === 0} onClick={turn(-PAGE)}>
+        {t.previous}
+      </button>
+      <button type="button" class="button" disabled={!hasMore} onClick={turn(PAGE)}>
+        {t.next}
+      </button>
+    </div>
+  )
+}
+
+/** Keeps the search and the page of the open directory. Another directory starts afresh. */
+function useListing(path: string) {
+  const [chosen, setChosen] = useState({ path: '', ...START })
+  const isChosen = chosen.path === path
+  const view: View = isChosen ? chosen : START
+  const { value: listing, error } = useOnce(
+    (signal) => listingOf(path, view, signal),
+    `${view.skip} ${path}//${view.search}`,
+  )
+  const isSearchable = isChosen || (listing?.entries.length ?? 0) > SEARCHABLE
+  return { listing, error, view, isSearchable, setView: (next: View) => setChosen({ ...next, path }) }
+}
+
+/**
+ * A file browser for a pin's content, with previews, download links and sharing. `name` is that of its downloads, and
+ * `account` its owner, if that is not the viewer. With `place`, the caller keeps the path.
+ */
+export const Content = ({
+  cid,
+  name,
+  account,
+  place,
+}: {
+  cid: string
+  name: string
+  account?: string
+  place?: Place
+}) => {
   const own = useState<readonly string[]>([cid])
   const [path, setPath] = place ? [place.path, place.onOpen] : own
-  const key = ipfsPath(path)
-  const { value: listing, error } = useOnce((signal) => listingOf(key, signal), key)
+  const { listing, error, view, isSearchable, setView } = useListing(ipfsPath(path))
+  const [shared, setShared] = useState<Shared | undefined>(undefined)
   const isFile = listing?.entries.length === 1 && listing.entries[0]?.cid === cid
-  const download = listing !== undefined && !isFile && (
+  const share = (entry: ContentEntry) => () =>
+    setShared({
+      cid: entry.cid,
+      name: entry.name,
+      isFolder: entry.isFolder,
+      account,
+      within: [name, ...path.slice(1), entry.name],
+    })
+  const download = (listing !== undefined || isSearchable) && !isFile && (
     <a class="button" href={archiveUrl(path, name)} download="">
       <Icon name="download" />
       {t.archive}
@@ -117,6 +199,20 @@ export const Content = ({ cid, name, place }: { cid: string; name: string; place
   return (
     <Panel title={t.title} more={download}>
       {path.length > 1 && <Breadcrumbs path={path} onOpen={setPath} root={name || short(cid)} />}
+      {isSearchable && (
+        <div class="toolbar find">
+          <SearchField
+            key={ipfsPath(path)}
+            value={view.search}
+            name={t.find}
+            hint={t.find}
+            onSearch={(search) => setView({ search, skip: 0 })}
+          />
+          {listing !== undefined && (view.skip > 0 || listing.hasMore) && (
+            <Pager view={view} count={listing.entries.length} hasMore={listing.hasMore} onView={setView} />
+          )}
+        </div>
+      )}
       {listing === undefined ? (
         error === undefined ? (
           <Empty>{texts.loading}</Empty>
@@ -131,12 +227,14 @@ export const Content = ({ cid, name, place }: { cid: string; name: string; place
               entry={isFile && name ? { ...entry, name } : entry}
               path={isFile ? path : [...path, entry.name]}
               onOpen={setPath}
+              onShare={isFile || !mayShare() ? undefined : share(entry)}
             />
           ))}
-          {listing.entries.length === 0 && <li>{t.empty}</li>}
-          {listing.hasMore && <li>{t.truncated(MAX_LISTED)}</li>}
+          {listing.entries.length === 0 && <li>{view.search === '' ? t.empty : t.noMatch}</li>}
+          {listing.hasMore && <li>{t.more}</li>}
         </ul>
       )}
+      {shared && <ShareDialog content={shared} onClose={() => setShared(undefined)} />}
     </Panel>
   )
 }

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Icon, type IconName } from './components.tsx'
-import { attempt, notify } from './notices.tsx'
+import { attempt, Notices, notify, showErrorsIn } from './notices.tsx'
 import { texts } from './texts.ts'
 
 /** A button that is disabled while its action runs. */
@@ -77,7 +77,9 @@ export const Dialog = ({
     dialog?.showModal()
     // Focus the first input or footer button. By default the browser would focus the dialog's close button.
     dialog?.querySelector<HTMLElement>('form input, footer button')?.focus()
+    const release = showErrorsIn(id)
     return () => {
+      release()
       dialog?.close()
       if (before instanceof HTMLElement) before.focus()
     }
@@ -90,6 +92,7 @@ export const Dialog = ({
           <Icon name="close" />
         </button>
       </header>
+      <Notices dialog={id} />
       {children}
     </dialog>
   )

@@ -1,4 +1,4 @@
-import { RestError } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { server } from './server.ts'
 import { texts } from './texts.ts'
 import { may } from './viewer.ts'
@@ -6,10 +6,10 @@ import { may } from './viewer.ts'
 type Chosen = { name: string; nameNote?: string }
 
 /** The name for an upload that the user has not named. A site or a backup must not resolve to it. */
-export async function defaultName(name: string): Promise<Chosen> {
+export async function defaultName(name: string, client: RestClient = server): Promise<Chosen> {
   if (!may('read')) return { name: '' }
   try {
-    const { hasVersions } = await server.resolveName(name)
+    const { hasVersions } = await client.resolveName(name)
     return hasVersions
       ? { name: '', nameNote: texts.add.hasVersions(name) }
       : { name, nameNote: texts.add.takesName(name) }

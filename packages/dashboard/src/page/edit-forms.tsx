@@ -30,7 +30,16 @@ export const EditPin = (props: {
   const save = async () => editPins([choice], edit())
   return (
     <FormDialog title={t.title} action={texts.form.save} run={save} onClose={onClose}>
-      <PinFields {...fields} nameHint={hasVersions ? t.renamesAll : ''} />
+      <PinFields {...fields} nameHint={hasVersions ? t.renamesAll : ''}>
+        <Field name={t.fileName} hint={t.fileNameHint}>
+          <input
+            value={fields.values.fileName}
+            placeholder={fields.values.name}
+            onInput={entering(fields.onChange)('fileName')}
+            autocomplete="off"
+          />
+        </Field>
+      </PinFields>
     </FormDialog>
   )
 }
@@ -54,7 +63,7 @@ export const EditSelection = ({ choices, onClose }: { choices: readonly Choice[]
   }
   return (
     <FormDialog title={t.titleOf(choices.length)} action={texts.form.save} run={save} onClose={onClose}>
-      <Field name={texts.form.name} hint={t.keepHint}>
+      <Field name={texts.form.name} hint={`${t.keepHint}. ${t.renamesAll}`}>
         <input value={fields.values.name} onInput={entering(fields.onChange)('name')} autocomplete="off" />
       </Field>
       <ReplicationAndExpiry {...fields} canKeep />

@@ -1,11 +1,7 @@
 import { errorText } from '@cluster/interface'
-import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import { summarize } from './error-summary.ts'
-import { Message } from './message.tsx'
-
-/** The names of the peers, by ID. An account knows none. */
-export const PeerNames = createContext<ReadonlyMap<string, string>>(new Map())
+import { Message, PeerNames } from './message.tsx'
 
 /**
  * An error as one sentence, with its raw text folded away. The sentence is `summary`, or else is derived from `error`,
@@ -29,7 +25,7 @@ export const ErrorMessage = (props: {
         <details>
           <summary>Details</summary>
           <samp>
-            <Message text={details} />
+            <Message text={details} keepsIds />
           </samp>
         </details>
       )}

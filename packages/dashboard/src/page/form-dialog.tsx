@@ -3,14 +3,15 @@ import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { Dialog } from './controls.tsx'
 import { ErrorMessage } from './error-message.tsx'
-import { parseLocalTime } from './local-time.ts'
+import { notify } from './notices.tsx'
+import { expiryIn } from './pin-values.ts'
 import { texts } from './texts.ts'
 
 /** Returns the trimmed text of a form field. */
 export const textIn = (entered: FormData, name: string): string => String(entered.get(name) ?? '').trim()
 
-/** Returns the time in a `FormTimeField`, if there is one. */
-export const timeIn = (entered: FormData, name: string): number | undefined => parseLocalTime(textIn(entered, name))
+/** Returns the expiry in a `FormTimeField`, if there is one. */
+export const timeIn = (entered: FormData, name: string): number | undefined => expiryIn(textIn(entered, name))
 
 /** A form or a confirmation. It closes when `run` succeeds, and otherwise shows the error and keeps the input. */
 export const FormDialog = ({
@@ -37,7 +38,10 @@ export const FormDialog = ({
     if (isBusy) return
     setBusy(true)
     setError('')
-    await run(new FormData(event.currentTarget)).then(onClose, (err: unknown) => setError(describe(err)))
+    const form = event.currentTarget
+    // The user may have closed the dialog meanwhile.
+    const show = (text: string) => (form.isConnected ? setError(text) : notify({ text, isError: true }))
+    await run(new FormData(form)).then(onClose, (err: unknown) => show(describe(err)))
     setBusy(false)
   }
   return (

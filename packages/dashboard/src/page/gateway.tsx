@@ -1,4 +1,4 @@
-import type { GatewayInfo, Pin } from '@cluster/interface'
+import { type GatewayInfo, type Pin, pinMarks } from '@cluster/interface'
 import { shareUrl, siteUrl } from '@cluster/rest-api/client'
 import { useState } from 'preact/hooks'
 import { Empty, Icon, Panel } from './components.tsx'
@@ -27,6 +27,7 @@ const Link = ({ name, url }: { name: string; url: string }) => (
 
 const Links = ({ pin, gateway, canFrame }: { pin: Pin; gateway: GatewayInfo; canFrame: boolean }) => {
   const { cid, name } = pin
+  const { fileName } = pinMarks(pin)
   const published = usePolled(
     (signal) => Promise.all([server.sites({ signal }), server.shares({ cid, signal })]),
     POLL_MS,
@@ -36,7 +37,7 @@ const Links = ({ pin, gateway, canFrame }: { pin: Pin; gateway: GatewayInfo; can
   const [isPreviewed, setPreviewed] = useState(false)
   const byCid =
     !gateway.isPublishedOnly || shares.length > 0
-      ? shareUrl(gateway, { cid, name: shares[0]?.name || name })
+      ? shareUrl(gateway, { cid, name: shares[0]?.name || name, fileName: shares[0]?.fileName ?? fileName })
       : undefined
   const siteLinks = sites.flatMap((site, _, all) => {
     const url = site.cid === pin.cid ? siteUrl(gateway, site, all) : undefined
@@ -57,7 +58,7 @@ const Links = ({ pin, gateway, canFrame }: { pin: Pin; gateway: GatewayInfo; can
           {t.open}
         </a>
       )}
-      <ShareButton cid={cid} name={name} onChange={published.refresh} />
+      <ShareButton cid={cid} name={name} fileName={fileName} onChange={published.refresh} />
       {own && (
         <ActionButton kind="danger" run={() => stopShare(own).then(published.refresh)}>
           {shareTexts.stop}

@@ -7,7 +7,7 @@ import { Message } from './message.tsx'
 import { API, isSuspension, loggedIn, withoutAuthPrompt } from './server.ts'
 import { loadPreference, savePreference } from './storage.ts'
 import { sentence, texts } from './texts.ts'
-import { setViewer } from './viewer.ts'
+import { setViewer, viewer } from './viewer.ts'
 
 const t = texts.login
 
@@ -23,6 +23,15 @@ async function logIn(auth: Credentials): Promise<void> {
   await client.login()
   // Ask before the views behind the dialog resume their requests, which this user may not be allowed to make.
   if (setViewer(await client.whoAmI())) loggedIn()
+}
+
+/** Says why a user has to log in again. Empty on a first visit. */
+async function whyLoggedOut(): Promise<string> {
+  const client = createClient({ host: API.href, transport: withoutAuthPrompt })
+  const refusal: unknown = await client.whoAmI().catch((err: unknown) => err)
+  if (refusal instanceof RestError && refusal.code === 'TOKEN_INVALID')
+    return t.endedBecause(refusal.message.replace('unauthorized: ', ''))
+  return viewer.value === undefined ? '' : t.ended
 }
 
 /** The login dialog. The password or token is exchanged for a cookie, and is not kept. */
@@ -49,6 +58,7 @@ export const Login = () => {
   const element = useRef<HTMLDialogElement>(null)
   const show = () => element.current?.showModal()
   useEffect(show, [])
+  useEffect(() => void whyLoggedOut().then((why) => setError((shown) => shown || why)), [])
   useLayoutEffect(() => element.current?.querySelector('input')?.focus(), [hasToken])
   return (
     <dialog ref={element} class="login" aria-label={t.login} onClose={show}>

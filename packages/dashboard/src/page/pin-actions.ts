@@ -14,9 +14,9 @@ import { short } from '../format.ts'
 import { accountTexts } from './accounts/texts.ts'
 import { lookUp } from './look-up.ts'
 import { type Notice, notify } from './notices.tsx'
-import { matchingPins, type PinFilter } from './pin-source.ts'
+import { matchingPins, orderOf, type PinFilter } from './pin-source.ts'
 import { pinTexts } from './pin-texts.ts'
-import { csvOf } from './pins-csv.ts'
+import { asListed, csvOf } from './pins-csv.ts'
 import { saveFile } from './save-file.ts'
 import { type Choice, type Choices, choicesOf, cidsOf, keyOf, removalsOf, selectionOf } from './selection.ts'
 import { longRunningClient, server, serverAs } from './server.ts'
@@ -162,9 +162,9 @@ export async function selectMatching(filter: PinFilter): Promise<Choices> {
   return choices
 }
 
-/** Downloads all matching pins. If the listing fails midway, there is no file. */
-export async function exportMatching(filter: PinFilter): Promise<void> {
-  const { file, count } = await csvOf(matchingPins(longRunningClient, filter))
+/** Downloads the selected pins, or else all that match. If the listing fails midway, there is no file. */
+export async function exportPins(filter: PinFilter, selected: readonly Choice[]): Promise<void> {
+  const { file, count } = await csvOf(asListed(matchingPins(longRunningClient, filter), orderOf(filter), selected))
   saveFile(file, 'pins.csv')
   notify({ text: pinTexts.list.exported(count) })
 }

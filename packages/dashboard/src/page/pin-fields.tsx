@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { Icon } from './components.tsx'
 import { Field } from './controls.tsx'
@@ -87,8 +88,13 @@ export const Metadata = ({ values: { metadata }, onChange }: Props) => {
   )
 }
 
-/** All options of one pin. */
-export const PinFields = ({ values, onChange, nameHint = '' }: Props & { nameHint?: string }) => {
+/** All options of one pin. The children follow its name. */
+export const PinFields = ({
+  values,
+  onChange,
+  nameHint = '',
+  children,
+}: Props & { nameHint?: string; children?: ComponentChildren }) => {
   const [hasMore] = useState(values.metadata.length > 0 || values.origins !== '')
   const enter = entering(onChange)
   return (
@@ -96,6 +102,7 @@ export const PinFields = ({ values, onChange, nameHint = '' }: Props & { nameHin
       <Field name={t.name} hint={nameHint}>
         <input value={values.name} onInput={enter('name')} autocomplete="off" />
       </Field>
+      {children}
       <ReplicationAndExpiry values={values} onChange={onChange} />
       <details open={hasMore}>
         <summary>{t.more}</summary>

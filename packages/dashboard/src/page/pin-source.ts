@@ -5,6 +5,7 @@ import {
   millisOf,
   nameHolderOf,
   nanosOf,
+  PIN_SORTS,
   type PinRequest,
   PinType,
   pinNamesOf,
@@ -29,7 +30,7 @@ export const PIN_STATES = [
 ] as const
 export type PinState = (typeof PIN_STATES)[number]
 
-export const PIN_ORDERS = ['cid', 'newest', 'largest'] as const
+export const PIN_ORDERS = ['cid', 'newest', 'largest', ...PIN_SORTS] as const
 export type PinOrder = (typeof PIN_ORDERS)[number]
 
 export interface PinFilter {
@@ -54,7 +55,7 @@ const IDLE_PAGES_MAX = 10
  * slow on the peer.
  */
 export const SORTED_MAX = 20_000
-/** The peer's maximum number of rows per request, and in a list by size. */
+/** The peer's maximum number of rows per request, and in a ranked list. */
 const ROWS_MAX = 10_000
 const RENDER_DELAY_MS = 200
 /** Maximum number of cached pages. */
@@ -63,6 +64,12 @@ const EXPIRING_MS = 7 * 86_400_000
 const WAITING = TrackerStatus.pinning | TrackerStatus.pinQueued
 
 const isByStatus = ({ state }: Pick<PinFilter, 'state'>): boolean => state !== '' && state !== 'expiring'
+
+/** Whether the peer sorts all matching pins for each page. It then has no cursor, and returns at most `ROWS_MAX`. */
+const isRanked = (order: PinOrder): boolean => order !== 'cid' && order !== 'newest'
+
+/** The API always returns statuses in CID order. */
+export const orderOf = (filter: PinFilter): PinOrder => (isByStatus(filter) ? 'cid' : filter.order)
 
 /** The request options that select the pins of a filter, except by their status. */
 const criteriaOf = ({ search, holder, state, hidesObjects = false }: PinFilter) => ({
@@ -151,14 +158,13 @@ export class PinSource {
     return isByStatus(this.#filter)
   }
 
-  /** The API always returns statuses in CID order. */
   get order(): PinOrder {
-    return this.isByStatus ? 'cid' : this.#filter.order
+    return orderOf(this.#filter)
   }
 
   /** The number of rows after which the list ends, even if more pins match. */
   get maxRows(): number {
-    return this.order === 'largest' ? ROWS_MAX : Number.POSITIVE_INFINITY
+    return isRanked(this.order) ? ROWS_MAX : Number.POSITIVE_INFINITY
   }
 
   /** The number of pins known so far. `inPinset` is the number without a filter. */
@@ -173,9 +179,9 @@ export class PinSource {
     return this.count(inPinset) + Number(this.hasMore)
   }
 
-  /** A list by status or size is about single pins, and one with random access cannot know the pins before a page. */
+  /** A list by status and a ranked one are about single pins, and one with random access cannot know the pins before a page. */
   get #isByName(): boolean {
-    return !this.isByStatus && !this.#isRandomAccess && this.order !== 'largest'
+    return !this.isByStatus && !this.#isRandomAccess && !isRanked(this.order)
   }
 
   get #lines(): readonly PlacedLine[] {
@@ -383,7 +389,7 @@ export class PinSource {
   /** Yields rows starting at `page`. `last` is the preceding row, if known. */
   async *#rows(page: number, last: PinRow | undefined, limit: number): AsyncIterable<PinRow> {
     const { order } = this
-    const cursor = order === 'largest' ? undefined : last?.cid
+    const cursor = isRanked(order) ? undefined : last?.cid
     const options = {
       limit: Math.min(limit, this.maxRows - page * PAGE),
       signal: this.#control.signal,
@@ -400,6 +406,7 @@ export class PinSource {
         ...before,
         isNewestFirst,
         isLargestFirst: order === 'largest',
+        sort: PIN_SORTS.find((sort) => sort === order),
         onUnknownSizes: (count: number) => {
           this.unknownSizes = count
         },

@@ -16,7 +16,7 @@ export const pinTexts = {
     more: 'Load more pins',
     export: 'Export CSV',
     exported: (n: number) => `Exported ${pins(n)}.`,
-    largest: (n: number) => `The largest ${pins(n)}`,
+    first: (n: number) => `The first ${pins(n)} in this order`,
     unknownSizes: (n: number) => `${count(n, 'pin is', 'pins are')} listed last, because this peer knows no size yet.`,
     withoutObjects: 'The objects of the S3 API are in',
     showObjects: 'List their pins too',
@@ -63,6 +63,7 @@ export const pinTexts = {
         `The gateway has the same origin as this dashboard, ${url}, so content could act in your name. Give the gateway another domain.`,
     },
   },
+  marks: { savedFrom: 'Backup of', loss: 'Incomplete', resolvedFrom: 'Resolved from' },
   verify: {
     run: 'Verify',
     title: 'Verification',
@@ -84,6 +85,9 @@ export const pinTexts = {
     keyOf: (n: number) => `Metadata key ${n}`,
     valueOf: (n: number) => `Metadata value ${n}`,
     remove: (n: number) => `Remove metadata ${n}`,
+    minAboveMax: (min: number, max: number) =>
+      `The minimum of ${min} replicas is above the maximum of ${max}: change one of them`,
+    pastExpiry: (time: string) => `The expiry, ${time}, is in the past: choose a later one, or none`,
     noKey: 'A metadata value has no key: enter one, or remove the row',
     repeatedKey: (key: string) => `The metadata key "${key}" is repeated: rename or remove one`,
   },
@@ -91,6 +95,8 @@ export const pinTexts = {
     title: 'Edit pin',
     titleOf: (n: number) => `Edit ${pins(n)}`,
     renamesAll: 'A new name applies to all versions',
+    fileName: 'Downloads as',
+    fileNameHint: 'What downloads and links call the file or directory',
     keep: 'Unchanged',
     keepHint: 'Leave empty for no change',
     removeExpiry: 'Remove the expiry',
@@ -101,6 +107,8 @@ export const pinTexts = {
   },
   add: {
     options: 'Options (set them before you choose files)',
+    partlyListed: (n: number) =>
+      `A search of the pins finds the first ${count(n, 'name', 'names')} of this upload. Its own page finds all.`,
     cidVersion: 'CID version',
     versions: { '1': '1 (bafy…)', '0': '0 (Qm…), as ipfs-cluster-ctl add' },
     hash: 'Hash function',

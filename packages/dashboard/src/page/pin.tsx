@@ -6,9 +6,10 @@ import {
   type PinsetCheck,
   PinType,
   type PinViews,
+  pinMarks,
   pinViews,
 } from '@cluster/interface'
-import type { ComponentChildren } from 'preact'
+import { type ComponentChildren, Fragment } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ago, bytes, dateTime, short } from '../format.ts'
 import { Requesters } from './accounts/requesters.tsx'
@@ -27,7 +28,7 @@ import { Pending } from './pending.tsx'
 import { nameOf, recover, unpin } from './pin-actions.ts'
 import { PinPeers, Verification } from './pin-peers.tsx'
 import { pinTexts } from './pin-texts.ts'
-import type { EditableOptions } from './pin-values.ts'
+import { type EditableOptions, enteredMetadata } from './pin-values.ts'
 import { usePolled } from './poll.ts'
 import { peersInMaintenance, replicaStatusOf } from './replica-status.ts'
 import { ReplicaBadge } from './replicas.tsx'
@@ -44,6 +45,19 @@ const replicationText = ({ replicationFactorMin: min, replicationFactorMax: max 
 
 /** The built-in account only stores the administrators' versions, and is not shown. */
 const accountsIn = (requesters: readonly string[]) => requesters.filter((name) => name !== ADMIN_ACCOUNT)
+
+/** What the cluster's own metadata tells a user, followed by the user's. */
+function factsOf(pin: Pin): readonly (readonly [label: string, text: string])[] {
+  const { fileName, savedFrom, loss, resolvedFrom } = pinMarks(pin)
+  const { marks, edit } = pinTexts
+  const facts = [
+    [edit.fileName, fileName === pin.name ? undefined : fileName],
+    [marks.savedFrom, savedFrom],
+    [marks.loss, loss],
+    [marks.resolvedFrom, resolvedFrom],
+  ] as const
+  return [...facts.flatMap(([label, text]) => (text ? [[label, text] as const] : [])), ...enteredMetadata(pin)]
+}
 
 const Options = ({ effective: pin, requesters, size }: PinViews & { size: number | undefined }) => (
   <dl class="facts options">
@@ -83,11 +97,11 @@ const Options = ({ effective: pin, requesters, size }: PinViews & { size: number
         <dd class="mono">{pin.origins.join('\n')}</dd>
       </>
     )}
-    {Object.entries(pin.metadata).map(([key, value]) => (
-      <>
-        <dt key={key}>{key}</dt>
-        <dd>{value}</dd>
-      </>
+    {factsOf(pin).map(([label, text], i) => (
+      <Fragment key={i}>
+        <dt>{label}</dt>
+        <dd>{text}</dd>
+      </Fragment>
     ))}
   </dl>
 )
@@ -226,7 +240,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
       {pin && (
         <OnceAvailable key={cid} isAvailable={summary.isAvailable}>
           <Gateway pin={pin} />
-          <Content cid={cid} name={name} place={placeIn(cid)} />
+          <Content cid={cid} name={pinMarks(own?.options ?? pin).fileName ?? name} place={placeIn(cid)} />
         </OnceAvailable>
       )}
       <div class="columns">

@@ -1,5 +1,7 @@
-import { formatTime, pinViews, type SizedPin } from '@cluster/interface'
+import { formatTime, pinOrders, pinViews, type SizedPin } from '@cluster/interface'
 import { type Cell, csvLine } from '@cluster/interface/csv'
+import type { PinOrder } from './pin-source.ts'
+import type { Choice } from './selection.ts'
 
 const timeOf = (time: bigint | undefined): Cell => (time === undefined ? undefined : formatTime(time))
 
@@ -16,6 +18,22 @@ const COLUMNS: Readonly<Record<string, (pin: SizedPin) => Cell>> = {
   metadata: (pin) => JSON.stringify(pinViews(pin).effective.metadata),
 }
 const LINES_PER_PART = 5_000
+
+/** Puts pins that come by CID into the order of the list. A selection leaves only its pins, under the selected names. */
+export async function* asListed(
+  pins: AsyncIterable<SizedPin>,
+  order: PinOrder,
+  selected: readonly Pick<Choice, 'cid' | 'name'>[],
+): AsyncIterable<SizedPin> {
+  const byCid = Map.groupBy(selected, ({ cid }) => cid)
+  const unsorted: SizedPin[] = []
+  for await (const pin of pins) {
+    const rows = selected.length === 0 ? [pin] : (byCid.get(pin.cid) ?? []).map(({ name }) => ({ ...pin, name }))
+    if (order === 'cid') yield* rows
+    else unsorted.push(...rows)
+  }
+  if (order !== 'cid') yield* unsorted.sort(pinOrders[order])
+}
 
 /** Writes pins as CSV. The file is built from blobs, which the browser can move out of memory. */
 export async function csvOf(pins: AsyncIterable<SizedPin>): Promise<{ file: Blob; count: number }> {

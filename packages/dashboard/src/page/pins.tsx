@@ -9,7 +9,7 @@ import { ActionButton, CopyButton } from './controls.tsx'
 import { EditSelection } from './edit-forms.tsx'
 import { ErrorMessage } from './error-message.tsx'
 import { FormDialog } from './form-dialog.tsx'
-import { exportMatching, recover, selectMatching, unpin } from './pin-actions.ts'
+import { exportPins, recover, selectMatching, unpin } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
 import type { PinLine } from './pin-lines.ts'
 import { PIN_ORDERS, PIN_STATES, type PinFilter, type PinOrder, PinSource, SORTED_MAX } from './pin-source.ts'
@@ -44,12 +44,13 @@ const filterIn = (query: URLSearchParams, pins: number, hasBuckets: boolean): Pi
   // Whoever looks for a CID or a fault must also find the pins of objects.
   hidesObjects: hasBuckets && !query.get('search') && !query.get('state') && query.get('objects') !== 'shown',
   order: PIN_ORDERS.find((order) => order === query.get('order')) ?? (pins > SORTED_MAX ? 'cid' : 'newest'),
-  search: query.get('search') ?? '',
+  search: query.get('search')?.trim() ?? '',
   holder: query.get('peer') ?? '',
   state: PIN_STATES.find((state) => state === query.get('state')) ?? '',
 })
 
-const Toolbar = ({ filter, overview, onPin }: { filter: PinFilter; overview: ClusterOverview; onPin: () => void }) => {
+const Toolbar = (props: { filter: PinFilter; overview: ClusterOverview; selected: Selected; onPin: () => void }) => {
+  const { filter, overview, selected, onPin } = props
   const change = (changes: Partial<PinFilter>) => {
     const { search: text, holder: peer, state } = { ...filter, ...changes }
     const order = route.value.query.get('order') ?? undefined
@@ -87,7 +88,7 @@ const Toolbar = ({ filter, overview, onPin }: { filter: PinFilter; overview: Clu
           </option>
         ))}
       </select>
-      <ActionButton run={() => exportMatching(filter)}>{pinTexts.list.export}</ActionButton>
+      <ActionButton run={() => exportPins(filter, [...selected.value.values()])}>{pinTexts.list.export}</ActionButton>
       <button type="button" class="button main" onClick={onPin}>
         <Icon name="add" />
         {t.pin}
@@ -96,18 +97,22 @@ const Toolbar = ({ filter, overview, onPin }: { filter: PinFilter; overview: Clu
   )
 }
 
-/** A column header that sorts the list. A second click returns to the default order. */
-const SortHeader = (props: { source: PinSource; order: PinOrder; name: string; class?: string }) => {
-  const isSorted = props.source.order === props.order
-  const query = { ...Object.fromEntries(route.value.query), order: isSorted ? undefined : props.order }
+const DESCENDING: readonly PinOrder[] = ['name-descending', 'largest', 'newest']
+
+/** A column header that sorts the list. Each click takes the next of `orders`, and then the default order. */
+const SortHeader = (props: { source: PinSource; orders: readonly PinOrder[]; name: string; class?: string }) => {
+  const at = props.orders.indexOf(props.source.order)
+  const isSorted = at >= 0
+  const isDown = DESCENDING.includes(props.source.order)
+  const query = { ...Object.fromEntries(route.value.query), order: props.orders[at + 1] }
   return (
-    <span role="columnheader" class={props.class} aria-sort={isSorted ? 'descending' : 'none'}>
+    <span role="columnheader" class={props.class} aria-sort={isSorted ? (isDown ? 'descending' : 'ascending') : 'none'}>
       {props.source.isByStatus ? (
         props.name
       ) : (
         <button type="button" class="sort" onClick={() => go(to(['pins'], query), { replace: true })}>
           {props.name}
-          {isSorted && <span aria-hidden="true"> ↓</span>}
+          {isSorted && <span aria-hidden="true"> {isDown ? '↓' : '↑'}</span>}
         </button>
       )}
     </span>
@@ -345,13 +350,13 @@ export const PinsPage = ({ overview, hasBuckets }: { overview: ClusterOverview; 
         <h1>{t.title}</h1>
         <small role="status">
           {isCut
-            ? pinTexts.list.largest(count)
+            ? pinTexts.list.first(count)
             : inPinset === undefined || (source.hasMore && count === 0)
               ? texts.loading
               : (source.hasMore ? t.soFar : texts.counts.pins)(count)}
         </small>
       </div>
-      <Toolbar filter={filter} overview={overview} onPin={() => setPinning(true)} />
+      <Toolbar filter={filter} overview={overview} selected={selected} onPin={() => setPinning(true)} />
       {selected.value.size > 0 && <Selection selected={selected} filter={filter} hasMore={!isComplete} />}
       {source.error !== undefined && !isUnreachable.value && <ErrorMessage class="banner" error={source.error} />}
       {filter.state === 'error' && workOf(overview).failed > 0 && (
@@ -377,15 +382,15 @@ export const PinsPage = ({ overview, hasBuckets }: { overview: ClusterOverview; 
                 onChange={selectLoaded}
               />
             </span>
-            <span role="columnheader">{t.name}</span>
+            <SortHeader source={source} orders={['name', 'name-descending']} name={t.name} />
             <span role="columnheader" class="wide">
               <span class="unseen">{texts.pin.copyCid}</span>
             </span>
             <span role="columnheader" class="wide">
               {t.replicas}
             </span>
-            <SortHeader source={source} order="largest" name={t.size} />
-            <SortHeader source={source} order="newest" name={t.created} class="wide" />
+            <SortHeader source={source} orders={['largest', 'smallest']} name={t.size} />
+            <SortHeader source={source} orders={['newest', 'oldest']} name={t.created} class="wide" />
             <span role="columnheader" class="wide">
               {t.expires}
             </span>

@@ -3,17 +3,18 @@ import { Icon } from './components.tsx'
 
 const DEBOUNCE_MS = 300
 
-/** A search field whose `value` is in the route. It calls `onSearch` once the user pauses. */
+/** A search field whose `value` is in the route. It calls `onSearch` once the user pauses, without outer spaces. */
 export const SearchField = (props: { value: string; name: string; hint: string; onSearch: (text: string) => void }) => {
   const [text, setText] = useState(props.value)
   const latest = useRef(props)
   latest.current = props
   const searched = useRef(props.value)
   useEffect(() => {
-    if (text === latest.current.value) return
+    const wanted = text.trim()
+    if (wanted === latest.current.value) return
     const timer = setTimeout(() => {
-      searched.current = text
-      latest.current.onSearch(text)
+      searched.current = wanted
+      latest.current.onSearch(wanted)
     }, DEBOUNCE_MS)
     return () => clearTimeout(timer)
   }, [text])

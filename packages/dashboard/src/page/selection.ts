@@ -1,6 +1,6 @@
 /** What the user has selected. Several names can have the same CID, and an action on one must leave the others alone. */
 
-import type { BulkChange, PinRequest, PinSelection } from '@cluster/interface'
+import { type BulkChange, finderOf, type PinRequest, type PinSelection } from '@cluster/interface'
 import type { PinRow } from './pin-lines.ts'
 
 /** A CID under one of its names. */
@@ -28,7 +28,7 @@ export const choiceOf = (row: Row, name: string): Choice => ({
 
 /** What "select all" takes of a row. If a search has found it by a name, its other names were not asked for. */
 export function choicesOf(row: Row, search: string): readonly Choice[] {
-  const found = row.names.filter((name) => name.toLowerCase().includes(search.toLowerCase()))
+  const found = row.names.filter(finderOf(search))
   const names = [found, row.names].find(({ length }) => length > 0) ?? ['']
   return names.map((name) => choiceOf(row, name))
 }

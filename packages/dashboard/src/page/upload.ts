@@ -4,10 +4,11 @@ import { signal } from '@preact/signals'
 import { dateTime } from '../format.ts'
 import { exceededText } from './accounts/quota.ts'
 import { defaultName, freshName } from './default-name.ts'
+import { pinTexts } from './pin-texts.ts'
 import { optionsIn } from './pin-values.ts'
 import { API, isUnreachable, needsLogin } from './server.ts'
 import { texts } from './texts.ts'
-import { type UploadValues, uploadQuery } from './upload-options.ts'
+import { fileNameOf, searchableNames, type UploadValues, uploadQuery } from './upload-options.ts'
 import { viewer } from './viewer.ts'
 
 export interface SelectedFile {
@@ -25,14 +26,22 @@ export interface UploadState {
   readonly sent: number
   readonly phase: 'sending' | 'storing' | 'done' | 'failed'
   readonly root?: AddedOutput
-  /** Says that the default name was in use. */
-  readonly nameNote?: string | undefined
+  /** Says that the default name was in use, or that not all names can be searched for. */
+  readonly nameNote: string
   readonly error?: string
 }
 
 /** The current or most recent upload. It continues while the user navigates to other views. */
 export const upload = signal<UploadState | undefined>(undefined)
 let request: XMLHttpRequest | undefined
+
+export const isRunning = (state: UploadState | undefined): boolean =>
+  state?.phase === 'sending' || state?.phase === 'storing'
+
+// Reloading or closing the page would end the upload, so have the browser ask first.
+addEventListener('beforeunload', (event) => {
+  if (isRunning(upload.value)) event.preventDefault()
+})
 
 export const cancelUpload = (): void => request?.abort()
 export const forgetUpload = (): void => {
@@ -47,15 +56,16 @@ const pathOf = (selected: SelectedFile): string => selected.path.split('/')[0] ?
  */
 export async function startUpload(files: readonly SelectedFile[], values: UploadValues): Promise<void> {
   const size = files.reduce((sum, { file }) => sum + file.size, 0)
-  const tops = new Set(files.map(pathOf))
+  const tops = [...new Set(files.map(pathOf))]
   const form = new FormData()
   // Percent-encode the file names, because the server decodes the names that any client sends.
   for (const { path, file } of files) form.append('file', file, path.split('/').map(encodeURIComponent).join('/'))
   const [top = ''] = tops
   const chooseName = () =>
-    tops.size === 1 ? defaultName(top) : freshName(`${texts.add.defaultName(files.length)}, ${dateTime(Date.now())}`)
+    tops.length === 1 ? defaultName(top) : freshName(`${texts.add.defaultName(files.length)}, ${dateTime(Date.now())}`)
   const { name = '', nameNote } = optionsIn(values).name ? {} : await chooseName()
-  const query = uploadQuery(values, name, tops.size)
+  const query = uploadQuery(values, name, tops)
+  const listed = searchableNames(tops).length
   const xhr = new XMLHttpRequest()
   request = xhr
   const update = (changes: Partial<UploadState>) => {
@@ -63,11 +73,11 @@ export async function startUpload(files: readonly SelectedFile[], values: Upload
   }
   upload.value = {
     files,
-    name: tops.size === 1 ? top : (query.get('name') ?? ''),
+    name: fileNameOf(values, tops) ?? query.get('name') ?? '',
     size,
     sent: 0,
     phase: 'sending',
-    nameNote,
+    nameNote: [nameNote, listed < tops.length && pinTexts.add.partlyListed(listed)].filter(Boolean).join(' '),
   }
   // The multipart headers make the body slightly larger than the files, so scale the progress.
   xhr.upload.onprogress = ({ loaded, total }) => update({ sent: total === 0 ? 0 : (loaded / total) * size })

@@ -22,7 +22,7 @@ const QuotaFields = ({ quota }: { quota: Quota }) => (
           name={name}
           defaultValue={limitText(quota, name)}
           placeholder={q.unlimited}
-          inputMode={name === 'bytes' ? 'text' : 'decimal'}
+          inputMode={name === 'bytes' ? 'text' : 'numeric'}
           autocomplete="off"
         />
       </Field>

@@ -4,26 +4,28 @@ import { accountTexts } from './texts.ts'
 
 const t = accountTexts.quota
 
-const SIZE = /^(\d+(?:\.\d+)?) *(?:([kmgtp])(i?))?b?$/i
+const SIZE = /^(\d+(?:\.\d+)?) *(?:([kmgtp])(i?)b?|b)$/i
 
-/** Parses a size such as `500 MB` or `2 TiB`. Returns NaN if it is invalid. */
+/** Parses a size such as `500 MB` or `2 TiB`. Returns NaN if it is invalid, or lacks its unit: nobody means 10 bytes by "10". */
 export function sizeIn(text: string): number {
+  if (text === '0') return 0
   const [, amount, prefix, binary] = SIZE.exec(text) ?? []
   const power = prefix === undefined ? 0 : 'kmgtp'.indexOf(prefix.toLowerCase()) + 1
   return Math.round(Number(amount) * (binary ? 1024 : 1000) ** power)
 }
 
-/** A limit as the text of a form field. A size gets a unit only if that does not round it. */
+/** A limit as the text of a form field. A size gets a larger unit only if that does not round it. */
 export function limitText(quota: Quota, name: QuotaName): string {
   const limit = quota[name]
   if (limit === undefined) return ''
-  return name === 'bytes' && sizeIn(bytes(limit)) === limit ? bytes(limit) : String(limit)
+  if (name !== 'bytes') return String(limit)
+  return sizeIn(bytes(limit)) === limit ? bytes(limit) : `${limit} B`
 }
 
 function limitIn(name: QuotaName, text: string): number | null {
   if (text === '') return null
-  const limit = name === 'bytes' ? sizeIn(text) : Number(/^\d*\.?\d+$/.exec(text)?.[0])
-  if (name === 'rate' ? Number.isFinite(limit) : Number.isSafeInteger(limit)) return limit
+  const limit = name === 'bytes' ? sizeIn(text) : Number(/^\d+$/.exec(text)?.[0])
+  if (Number.isSafeInteger(limit) && (limit > 0 || name === 'pins' || name === 'bytes')) return limit
   throw new Error(t.invalid(t.names[name], text, t.examples[name]))
 }
 

@@ -1,4 +1,4 @@
-import { type Account, errorText, nanosOf, type PinRequest } from '@cluster/interface'
+import { type Account, errorText, nanosOf, type PinRequest, pinMarks } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { short } from '../../format.ts'
 import { Content } from '../content.tsx'
@@ -79,6 +79,6 @@ export const RemoveRequest = ({
 
 export const DownloadRequest = ({ request, onClose }: { request: PinRequest; onClose: () => void }) => (
   <Dialog title={t.downloadOne(nameOf(request))} onClose={onClose}>
-    <Content cid={request.cid} name={request.name} />
+    <Content cid={request.cid} name={pinMarks(request).fileName ?? request.name} account={request.account} />
   </Dialog>
 )

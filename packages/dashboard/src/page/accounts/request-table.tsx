@@ -1,11 +1,11 @@
-import { dateOf, type PinRequest, type RequestStatus } from '@cluster/interface'
+import { dateOf, type PinRequest, pinMarks, type RequestStatus } from '@cluster/interface'
 import { ago, bytes, short } from '../../format.ts'
 import { Badge, TableHead } from '../components.tsx'
 import { CopyButton } from '../controls.tsx'
-import { Message } from '../message.tsx'
+import { ErrorMessage } from '../error-message.tsx'
 import type { Level } from '../replica-status.ts'
 import { ShareButton } from '../sharing/share-dialog.tsx'
-import { sentence, texts } from '../texts.ts'
+import { texts } from '../texts.ts'
 import { may } from '../viewer.ts'
 import { nameOf } from './request-forms.tsx'
 import { accountTexts } from './texts.ts'
@@ -22,6 +22,7 @@ export interface RequestAction {
 
 const RequestRow = ({ request, onAction }: { request: PinRequest; onAction: (action: RequestAction) => void }) => {
   const { cid, status, error, size, expiresAt } = request
+  const { fileName } = pinMarks(request)
   const button = (kind: RequestAction['kind']) => (
     <button
       type="button"
@@ -36,14 +37,11 @@ const RequestRow = ({ request, onAction }: { request: PinRequest; onAction: (act
     <tr>
       <th scope="row">
         {request.name}
+        {fileName !== undefined && fileName !== request.name && <small>{fileName}</small>}
         <small class="mono">
           {short(cid, 14, 8)} <CopyButton text={cid} name={texts.pin.copyCid} />
         </small>
-        {error && (
-          <small class="failure">
-            <Message text={sentence(error)} />
-          </small>
-        )}
+        {error && <ErrorMessage class="failure" error={error} />}
         {status === 'failed' && <small>{request.isFinal ? t.final : t.retried}</small>}
       </th>
       <td>
@@ -60,7 +58,9 @@ const RequestRow = ({ request, onAction }: { request: PinRequest; onAction: (act
       </td>
       <td class="buttons">
         {status === 'pinned' && button('download')}
-        {status === 'pinned' && <ShareButton cid={cid} name={request.name} />}
+        {status === 'pinned' && (
+          <ShareButton cid={cid} name={request.name} fileName={fileName} account={request.account} />
+        )}
         {may('unpin') && button('remove')}
       </td>
     </tr>

@@ -17,8 +17,9 @@ const t = accountTexts.requests
 const PAGE_SIZE = 25
 /** Polls count towards the account's rate. */
 const POLL_MS = 3_000
+const SEARCH_POLL_MS = 15_000
 
-/** A CID or a whole name is looked up in an index. Only a part of a name needs a scan of the account's requests. */
+/** A search scans the account's requests, unless it is for a CID. */
 function queryIn(params: URLSearchParams): RequestQuery {
   const text = params.get('search')?.trim() ?? ''
   const status = REQUEST_STATUSES.find((each) => each === params.get('status'))
@@ -26,7 +27,7 @@ function queryIn(params: URLSearchParams): RequestQuery {
   if (text === '') return byStatus
   const cid = cidIn(text)
   if (isCommonCid(cid)) return { ...byStatus, cids: [cid] }
-  return { ...byStatus, name: text, match: params.get('match') === 'part' ? 'ipartial' : 'iexact' }
+  return { ...byStatus, search: text }
 }
 
 const filterBy = (change: Readonly<Record<string, string>>): void =>
@@ -39,17 +40,9 @@ const Filters = ({ account: { usage } }: { account: Account }) => {
       <SearchField
         value={query.get('search') ?? ''}
         name={texts.pins.search}
-        hint={t.hint}
+        hint={texts.pins.searchHint}
         onSearch={(search) => filterBy({ search })}
       />
-      <select
-        aria-label={t.match}
-        value={query.get('match') ?? ''}
-        onChange={(event) => filterBy({ match: event.currentTarget.value })}
-      >
-        <option value="">{t.matches.whole}</option>
-        <option value="part">{t.matches.part}</option>
-      </select>
       <select
         aria-label={texts.pins.status}
         value={query.get('status') ?? ''}
@@ -66,10 +59,7 @@ const Filters = ({ account: { usage } }: { account: Account }) => {
   )
 }
 
-const emptyText = (query: RequestQuery): string => {
-  if (Object.keys(query).length === 0) return t.none
-  return query.match === 'iexact' && query.statuses === undefined ? t.noWholeMatch : texts.pins.noMatch
-}
+const emptyText = (query: RequestQuery): string => (Object.keys(query).length === 0 ? t.none : texts.pins.noMatch)
 
 /** Pages through the matches of one query, and reloads the page when `version` changes. */
 const Pages = (props: {
@@ -83,7 +73,7 @@ const Pages = (props: {
   const [cursors, setCursors] = useState<readonly string[]>([])
   const cursor = cursors.at(-1)
   const request = (signal: AbortSignal) => client.requests({ ...query, cursor, limit: PAGE_SIZE }, { signal })
-  const { value: page, error, refresh } = usePolled(request, POLL_MS, cursor)
+  const { value: page, error, refresh } = usePolled(request, query.search ? SEARCH_POLL_MS : POLL_MS, cursor)
   useEffect(() => {
     if (page !== undefined) refresh()
   }, [version])

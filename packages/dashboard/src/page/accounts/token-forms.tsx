@@ -140,6 +140,7 @@ export const NewToken = ({ token, onClose }: { token: NewAccessToken | NewS3Key;
       <>
         <p>{t.newText}</p>
         <Command text={token.token} copyName={t.copy} />
+        {!isUploadToken(token) && <p>{t.logsIn(new URL('.', document.baseURI).href)}</p>}
         {isUploadToken(token) ? <UploadCommand token={token} /> : <KuboCommand token={token} />}
       </>
     ) : (

@@ -1,5 +1,5 @@
 import type { GatewayInfo, Share } from '@cluster/interface'
-import { cidUrl, RestError, shareArchiveUrl, shareUrl, startSharing } from '@cluster/rest-api/client'
+import { cidUrl, RestError, shareArchiveUrl, shareUrl } from '@cluster/rest-api/client'
 import { useState } from 'preact/hooks'
 import { Icon } from '../components.tsx'
 import { ipfsPath } from '../content-path.ts'
@@ -12,13 +12,12 @@ import { pinTexts } from '../pin-texts.ts'
 import { server } from '../server.ts'
 import { sentence } from '../texts.ts'
 import { may } from '../viewer.ts'
-import { expiryText, isOwn, PublicUrl, stopShare, titleOf } from './parts.tsx'
+import { createShare, type Shared, shareOf } from './create.ts'
+import { expiryText, PublicUrl, stopShare, titleOf } from './parts.tsx'
 import { shareTexts as t } from './texts.ts'
 
 const HOUR_MS = 3_600_000
 const HOURS: Readonly<Record<string, number>> = { hour: 1, day: 24, week: 7 * 24, month: 30 * 24 }
-
-type Content = Pick<Share, 'cid' | 'name'>
 
 interface Shareable {
   readonly gateway: GatewayInfo
@@ -27,13 +26,14 @@ interface Shareable {
 }
 
 /** Returns a text if the content cannot be shared. */
-async function load({ cid }: Content, signal: AbortSignal): Promise<Shareable | string> {
+async function load(content: Shared, signal: AbortSignal): Promise<Shareable | string> {
+  const { cid } = content
   const gateway = await server.gateway({ signal })
   const use = gatewayUse(gateway, new URL(location.href))
   if (use !== 'link' && use !== 'frame') return pinTexts.gateway.unusable[use](gateway.url ?? '')
   if (cidUrl(gateway, cid) === undefined) return t.noLinks
-  const [isFolder, shares] = await Promise.all([isFolderAt(cid, signal), server.shares({ cid, signal })])
-  return { gateway, isFolder, share: shares.find(isOwn) }
+  const [isFolder, share] = await Promise.all([content.isFolder ?? isFolderAt(cid, signal), shareOf(content, signal)])
+  return { gateway, isFolder, share }
 }
 
 async function isFolderAt(cid: string, signal: AbortSignal): Promise<boolean> {
@@ -41,7 +41,7 @@ async function isFolderAt(cid: string, signal: AbortSignal): Promise<boolean> {
   return false
 }
 
-const Links = ({ content, gateway, isFolder, share }: Shareable & { content: Content }) => (
+const Links = ({ content, gateway, isFolder, share }: Shareable & { content: Shared }) => (
   <>
     <dl class="share-links">
       <dt>{t.link}</dt>
@@ -67,9 +67,11 @@ const Links = ({ content, gateway, isFolder, share }: Shareable & { content: Con
   </>
 )
 
-const Choices = ({ canExpire, hasHidden }: Record<'canExpire' | 'hasHidden', boolean>) => (
+const Choices = ({ canExpire, hasHidden, isEntry }: Record<'canExpire' | 'hasHidden' | 'isEntry', boolean>) => (
   <>
-    <p>{t.intro}</p>
+    <p>
+      {t.intro} {isEntry && t.ownPin}
+    </p>
     {canExpire && (
       <Field name={t.expiry}>
         <select name="expiry">
@@ -90,13 +92,10 @@ const Choices = ({ canExpire, hasHidden }: Record<'canExpire' | 'hasHidden', boo
   </>
 )
 
-async function createShare(cid: string, entered: FormData): Promise<Share> {
+function termsIn(entered: FormData) {
   const hours = HOURS[textIn(entered, 'expiry')]
   const expiresAt = hours === undefined ? undefined : Date.now() + hours * HOUR_MS
-  await startSharing(server, cid, { expiresAt, allowsHidden: entered.has('hidden') })
-  const own = (await server.shares({ cid })).find(isOwn)
-  if (own === undefined) throw new Error(t.notServed)
-  return own
+  return { expiresAt, allowsHidden: entered.has('hidden') }
 }
 
 /** The user must see the entries that the peer names. The checkbox takes the place of its advice about hidden ones. */
@@ -107,7 +106,7 @@ function refusalOf(error: unknown): string | undefined {
   return error.code === 'PUBLISH_REFUSED' ? text : undefined
 }
 
-const ShareForm = ({ content, onClose, ...loaded }: Shareable & { content: Content; onClose: () => void }) => {
+const ShareForm = ({ content, onClose, ...loaded }: Shareable & { content: Shared; onClose: () => void }) => {
   const [share, setShare] = useState(loaded.share)
   const [error, setError] = useState<unknown>(undefined)
   const [isBusy, setBusy] = useState(false)
@@ -120,13 +119,13 @@ const ShareForm = ({ content, onClose, ...loaded }: Shareable & { content: Conte
     if (!isNew) return onClose()
     setBusy(true)
     setError(undefined)
-    await createShare(content.cid, new FormData(event.currentTarget)).then(setShare, setError)
+    await createShare(content, termsIn(new FormData(event.currentTarget))).then(setShare, setError)
     setBusy(false)
   }
   return (
     <form onSubmit={submit}>
       {isNew ? (
-        <Choices canExpire={isPublishedOnly} hasHidden={hasHidden} />
+        <Choices canExpire={isPublishedOnly} hasHidden={hasHidden} isEntry={content.within !== undefined} />
       ) : (
         <Links {...loaded} content={content} share={share} />
       )}
@@ -145,7 +144,9 @@ const ShareForm = ({ content, onClose, ...loaded }: Shareable & { content: Conte
   )
 }
 
-const ShareDialog = ({ content, onClose }: { content: Content; onClose: () => void }) => {
+export const mayShare = (): boolean => may('read') && may('pin') && may('unpin')
+
+export const ShareDialog = ({ content, onClose }: { content: Shared; onClose: () => void }) => {
   const { value, error } = useOnce((signal) => load(content, signal), content.cid)
   return (
     <Dialog title={t.shareOne(titleOf(content))} onClose={onClose}>
@@ -162,9 +163,9 @@ const ShareDialog = ({ content, onClose }: { content: Content; onClose: () => vo
 }
 
 /** Opens a dialog that creates the link of the content, and shows it. */
-export const ShareButton = ({ onChange, ...content }: Content & { onChange?: () => void }) => {
+export const ShareButton = ({ onChange, ...content }: Shared & { onChange?: () => void }) => {
   const [isOpen, setOpen] = useState(false)
-  if (!(may('read') && may('pin') && may('unpin'))) return null
+  if (!mayShare()) return null
   const close = () => {
     setOpen(false)
     onChange?.()

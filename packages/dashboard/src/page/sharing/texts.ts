@@ -9,6 +9,8 @@ export const shareTexts = {
   checking: 'Reading the content…',
   checkFailed: 'Cannot read this content, so it is not shared.',
   intro: 'Anyone with the link can open this. It stays stored when the link ends.',
+  ownPin: 'It gets a pin of its own, which stays until you remove it.',
+  secret: (name: string) => `“${name}” may hold secrets, so nothing of it is ever published.`,
   expiry: 'Link expires',
   expiries: { never: 'Never', hour: 'In 1 hour', day: 'In 1 day', week: 'In 7 days', month: 'In 30 days' },
   hidden: 'Also publish the hidden entries',
