@@ -7,7 +7,7 @@ import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { expectFits } from '../src/layout.ts'
 import type { Peer } from '../src/peer.ts'
-import { addText, allocations, unpin } from '../src/pins.ts'
+import { addText, allocations, cidOf, pin, unpin } from '../src/pins.ts'
 
 const VERSIONS = 7
 const UPLOADS = ['letter.docx', 'tax return 2026.pdf', 'holiday.jpg']
@@ -38,9 +38,11 @@ describe('the dashboard of a cluster with uploads, a site and a backup', NEEDS_C
     write('Documents/work/2026', 'diary.txt', `day ${day}`)
     return peer.ctlOk('save', `--keep=${VERSIONS}`, '--name=Documents', join(cluster.folder, 'Documents'))
   }
-  /** Older releases of ipfs-cluster-ctl protect an upload with such a pin. */
-  const addTemporary = (text: string) =>
-    addText(peer, '', text, '&name=upload%20for%20Documents&meta-publish-upload=Documents&expire-in=1h')
+  /** Older releases of ipfs-cluster-ctl have left such pins. A peer no longer accepts them from an upload. */
+  const addTemporary = async (text: string) => {
+    await pin(peer, cidOf(text), '?name=upload%20for%20Documents&meta-publish-upload=Documents&expire-in=1h')
+    return cidOf(text)
+  }
 
   beforeAll(async () => {
     cluster = running.use(await TestCluster.create())
