@@ -213,7 +213,7 @@ describe('the dashboard of a cluster with uploads, a site and a backup', NEEDS_C
     await press('Name')
     await expect.poll(async () => (await names())[0]).toMatch(/^2 files/)
     await press('Name')
-    await expect.poll(async () => (await names())[0]).toBe('tax return 2026.pdf')
+    await expect.poll(async () => (await names()).slice(0, 2)).toEqual(['upload for Documents', 'tax return 2026.pdf'])
     await page.getByLabel('Search pins').fill('.')
     await page.waitForURL(/search=/)
     for (const name of ['holiday.jpg', 'letter.docx']) await page.getByLabel(`Select ${name}`).check()
