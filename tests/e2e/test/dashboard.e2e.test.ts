@@ -233,7 +233,8 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     }
     const inner = await archive('Download as tar')
     expect(inner).toContain(SVG)
-    expect(inner).not.toContain('b c/')
+    expect(inner).toContain('b c/drawing.png')
+    expect(inner).not.toContain('a/b c/')
     // On a phone, the main navigation is a bar at the bottom of the screen, which the path must not join.
     await page.setViewportSize({ width: 390, height: 844 })
     const path = page.getByRole('navigation', { name: 'Path' })
