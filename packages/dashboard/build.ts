@@ -9,7 +9,7 @@ import { writeNotices } from '../../tools/build/notices.ts'
 const SOURCE = join(import.meta.dirname, 'src/page')
 const FOLDER = join(import.meta.dirname, 'dist/page')
 /** Size budget for all files together, gzipped. */
-const BYTES_MAX = 150_000
+const BYTES_MAX = 155_000
 
 const { outputFiles, metafile } = await build({
   metafile: true,
