@@ -30,7 +30,8 @@ const stop = () => server.rebalanceStop().then(() => job.cancel())
 
 function textOf({ isDryRun, progress }: Run): string {
   if (progress === undefined) return texts.drain.planPending
-  const { moved, left } = progress
+  const { moved, left, isEverywhere } = progress
+  if (isDryRun && left === 0 && isEverywhere) return t.everywhere
   return isDryRun ? t.planned(left) : left === 0 ? t.done(moved) : t.progress(moved, left)
 }
 

@@ -64,6 +64,7 @@ export const toolTexts = {
     start: 'Start rebalance',
     stop: 'Stop rebalance',
     planned: (n: number) => (n === 0 ? 'Nothing to move.' : `${pins(n)} will move.`),
+    everywhere: 'Nothing to move. Every peer stores everything, so another peer adds no space.',
     progress: (moved: number, left: number) => `${pins(moved)} moved, ${left.toLocaleString('en')} remaining.`,
     done: (moved: number) => `The rebalance has finished: ${pins(moved)} moved.`,
     share: (now: number, planned: number) => `${pins(now)} → ${planned.toLocaleString('en')}`,
