@@ -169,6 +169,17 @@ describe('_redirects', () => {
     )
   })
 
+  it.each([
+    ['/pub/%2e:a/x', '..html'],
+    ['/pub/:a%2E/x', '..html'],
+    ['/pub%2F:a/x', '...html'],
+    ['/pub/:a%2fx', '...html'],
+  ])('does not let a name complete an encoded dot segment in %s', (to, name) => {
+    const { rules = [] } = parseRedirects(`/p/:a.html ${to} 200`)
+    expect(applyRules(rules, ['p', name])).toBeUndefined()
+    expect(namesOf(applyRules(rules, ['p', 'b.html'])?.to ?? '')).toEqual(['pub', expect.stringContaining('b'), 'x'])
+  })
+
   it('bounds the destination', () => {
     expect(() => apply(`/* /${':splat'.repeat(32)}`, ['a'.repeat(300)])).toThrow('more than 8192 characters')
   })

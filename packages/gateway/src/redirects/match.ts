@@ -1,4 +1,5 @@
 // Finds the rule of `_redirects` for a request.
+import { unescape as percentDecoded } from 'node:querystring'
 import { ClusterError } from '@cluster/interface'
 import { capturesOf, type Pattern } from '../pattern.ts'
 import type { GatewayRequest } from '../request.ts'
@@ -107,7 +108,11 @@ function returnOf(rule: Rule, names: Names, visit: Visit): 'same' | 'slash' | un
   return next.pathname.endsWith('/') === visit.hasFinalSlash ? 'same' : 'slash'
 }
 
-const parentSegmentsOf = (to: string): number => to.replace(/[?#].*/, '').match(/\/\.\.(?=\/|$)/g)?.length ?? 0
+/** Decodes first, as `namesOf` does: an encoded dot or slash of the rule can form a segment with a visitor's dot. */
+const parentSegmentsOf = (to: string): number =>
+  percentDecoded(to.replace(/[?#].*/, ''))
+    .split('/')
+    .filter((name) => name === '..').length
 
 /** Applies a rule whose path matches. Returns undefined if it would send a visitor in a circle, or out of `to`. */
 function applied(rule: Rule, values: Values, names: Names, visit: Visit | undefined): Rule | undefined {
