@@ -53,9 +53,8 @@ Go peers and older releases keep the default in their own service.json: gopher
 
 it('replication set takes a number, a range or all, and nothing else', async () => {
   const { run, calls } = await serve()
-  for (const args of ['2-3', '--rmin 2 --rmax 3', 'all'])
-    expect(await run('set', ...args.split(' '))).toMatchObject({ code: 0 })
-  for (const args of ['0', '3-2', '--rmin 2', '2 --rmax 3', '2 3'])
+  for (const args of ['2-3', 'all']) expect(await run('set', ...args.split(' '))).toMatchObject({ code: 0 })
+  for (const args of ['0', '3-2', '--existing', '--rmin 2 --rmax 3', '2 3'])
     expect((await run('set', ...args.split(' '))).code).toBe(1)
-  expect(calls).toEqual([{ min: 2, max: 3 }, { min: 2, max: 3 }, EVERY])
+  expect(calls).toEqual([{ min: 2, max: 3 }, EVERY])
 })

@@ -24,12 +24,10 @@ none, and where they come from.`
   }
 }
 
-function factorsOf(text: string | undefined, min: number | undefined, max: number | undefined): Factors {
-  const isOneForm = text === undefined ? min !== undefined && max !== undefined : (min ?? max) === undefined
-  if (!isOneForm) throw new ClientError('', `give ${FACTORS_SYNTAX}, or else both --rmin and --rmax`)
-  const given = text ?? (min === max ? `${min}` : `${min}-${max}`)
-  const factors = parseFactors(given)
-  if (factors === undefined) throw new ClientError('', `expected ${FACTORS_SYNTAX}, but got ${JSON.stringify(given)}`)
+function factorsOf(text: string | undefined): Factors {
+  if (text === undefined) throw new ClientError('', `give ${FACTORS_SYNTAX}`)
+  const factors = parseFactors(text)
+  if (factors === undefined) throw new ClientError('', `expected ${FACTORS_SYNTAX}, but got ${JSON.stringify(text)}`)
   return factors
 }
 
@@ -52,8 +50,6 @@ It refuses if there are too few peers, or if the existing pins would not fit.`
   static override argsUsage = '<N> | <MIN-MAX> | all'
   static override args = { factors: Args.string() }
   static override flags = {
-    'replication-min': Flags.integer({ aliases: ['rmin'], description: 'the minimum, in place of the argument' }),
-    'replication-max': Flags.integer({ aliases: ['rmax'], description: 'the maximum, in place of the argument' }),
     existing: Flags.boolean({ description: 'also change the pins that have the former default' }),
     'dry-run': Flags.boolean({ description: 'print the plan and the pins that would change, and change nothing' }),
     yes: Flags.boolean({ char: 'y', description: 'do not ask for confirmation' }),
@@ -62,7 +58,7 @@ It refuses if there are too few peers, or if the existing pins would not fit.`
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(ReplicationSet)
-    const factors = factorsOf(args.factors, flags['replication-min'], flags['replication-max'])
+    const factors = factorsOf(args.factors)
     const { existing: includesExisting, 'dry-run': isDryRun } = flags
     const { client, out } = await this.session(flags)
     const plan = await required(client.replicationPlan(factors, { includesExisting }))
