@@ -30,10 +30,14 @@ export const replicationText = ({ factors, isSet, peers }: DefaultReplication): 
 function existingLines({ from, pins, others, bytes, plannedBytes }: ExistingPins, isIncluded: boolean): string[] {
   const followers = `${countOf(pins, 'pin')} with the former default (${shown(from)})`
   if (!isIncluded) return pins === 0 ? [] : [`Unchanged: ${followers}. To change them too, add --existing`]
+  const space =
+    bytes === undefined || plannedBytes === undefined
+      ? 'size unknown, so they may not fit'
+      : `about ${formatBytes(bytes)} -> ${formatBytes(plannedBytes)}`
   return [
     `To change: ${pins === 0 ? 'no existing pin' : followers}`,
     ...(others === 0 ? [] : [`Unchanged: ${countOf(others, 'pin')} with other factors`]),
-    ...(pins === 0 ? [] : [`Their replicas: about ${formatBytes(bytes)} -> ${formatBytes(plannedBytes)}`]),
+    ...(pins === 0 ? [] : [`Their replicas: ${space}`]),
   ]
 }
 
@@ -49,7 +53,7 @@ export function planText(
   return [
     `Default replication: ${before === after ? after : `${before} -> ${after}`}`,
     ...existingLines(existing, includesExisting),
-    `Free now: ${formatBytes(freeBytes)} on ${countOf(current.peers.length, 'peer')}`,
+    `Free now: ${freeBytes === undefined ? 'unknown' : formatBytes(freeBytes)} on ${countOf(current.peers.length, 'peer')}`,
     ...named('Not responding, and will follow when back', 'unknown'),
     ...named('Go peers and older releases keep the default in their own service.json', 'unsupported'),
   ].join('\n')

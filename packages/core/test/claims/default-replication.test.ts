@@ -156,6 +156,38 @@ it('refuses too few peers, and existing pins that do not fit, and then changes n
   expect(holders(a)).toHaveLength(3)
 })
 
+it('plans with what the peers have stored since their last report', async () => {
+  const { world, cluster, pin, space } = await start(2, ONE)
+  await space(0, 280 * MB)
+  for (const cid of [a, b, c]) await pin(cid)
+  for (const { ipfs } of world.peers.values())
+    ipfs.repo = { ...ipfs.repo, repoSize: BigInt(100 * MB * [a, b, c].filter((cid) => ipfs.pinned.has(cid)).length) }
+  expect(await world.run(cluster.replicationPlan(TWO, EXISTING))).toMatchObject({
+    existing: { bytes: 300 * MB, plannedBytes: 600 * MB },
+    refusal: expect.stringContaining('need 300 MB more'),
+  })
+})
+
+it('gives no estimate if no size is known', async () => {
+  const { world, cluster, pin } = await start(2, ONE)
+  for (const { deps } of world.peers.values()) {
+    vi.spyOn(deps.capacity, 'sizeOf').mockResolvedValue(undefined)
+    vi.spyOn(deps.capacity.sizes.known, 'cached').mockResolvedValue([])
+  }
+  await pin(a)
+  const { existing } = await world.run(cluster.replicationPlan(TWO, EXISTING))
+  expect([existing.pins, existing.bytes, existing.plannedBytes]).toEqual([1, undefined, undefined])
+})
+
+it('takes the full size of pins that their peers have yet to fetch', () => {
+  const footprint = new Footprint([
+    { peer: PEERS[0], usedBytes: 0, roomBytes: 500 },
+    { peer: PEERS[1], usedBytes: 0, roomBytes: 50 },
+  ])
+  footprint.add({ ...pinOf(a, optionsOf(ONE)), allocations: [PEERS[0]] }, 100, TWO)
+  expect(footprint.estimate()).toEqual({ bytes: 100, plannedBytes: 200, neededBytes: 100, availableBytes: 50 })
+})
+
 it('does not count the blocks that versions share once for each of them', () => {
   const footprint = new Footprint([
     { peer: PEERS[0], usedBytes: 100, roomBytes: 0 },

@@ -1,6 +1,6 @@
 import { isEverywhere, type PeerId, type Pin } from '@cluster/interface'
 
-/** What a member has stored, and may still store. Undefined if it has not said. */
+/** What a member has stored right now, and may still store. Undefined if it has not said. */
 export interface PeerRoom {
   readonly peer: PeerId
   readonly usedBytes: number | undefined
@@ -20,13 +20,13 @@ export interface Estimate {
 export class Footprint {
   readonly #peers: readonly PeerRoom[]
   /** For each peer: the bytes that it holds, and those that it lacks of the pins that need more replicas. */
-  readonly #shares: { held: number; lacking: number }[]
+  readonly #shares: { held: number; lacking: number; largest: number }[]
   #planned = 0
   #needed = 0
 
   constructor(peers: readonly PeerRoom[]) {
     this.#peers = peers
-    this.#shares = peers.map(() => ({ held: 0, lacking: 0 }))
+    this.#shares = peers.map(() => ({ held: 0, lacking: 0, largest: 0 }))
   }
 
   add(pin: Pin, size: number, { min, max }: { readonly min: number; readonly max: number }): void {
@@ -43,16 +43,20 @@ export class Footprint {
     for (const [i, share] of this.#shares.entries()) {
       const part = parts[i] ?? 0
       share.held += size * part
+      share.largest = Math.max(share.largest, size * part)
       if (missing > 0) share.lacking += size * (1 - part)
     }
   }
 
   estimate(): Estimate {
-    const peers = this.#peers.map((peer, i) => ({ ...peer, held: 0, lacking: 0, ...this.#shares[i] }))
-    const sum = (of: (peer: (typeof peers)[number]) => number) => peers.reduce((all, peer) => all + of(peer), 0)
+    const peers = this.#peers.map((peer, i) => ({ ...peer, held: 0, lacking: 0, largest: 0, ...this.#shares[i] }))
+    const sum = (of: (peer: (typeof peers)[number]) => number, some = peers) =>
+      some.reduce((all, peer) => all + of(peer), 0)
     // Versions share most of their blocks, so the sizes of pins can add up to far more than the peers have stored.
-    const measured = sum(({ usedBytes, held }) => (usedBytes === undefined ? 0 : held))
-    const scale = measured === 0 ? 1 : sum(({ usedBytes = 0, held }) => Math.min(usedBytes, held)) / measured
+    // A peer that has less than its largest pin is still fetching, and says nothing about that.
+    const settled = peers.filter(({ usedBytes, largest }) => usedBytes !== undefined && usedBytes >= largest)
+    const measured = sum(({ held }) => held, settled)
+    const scale = measured === 0 ? 1 : sum(({ usedBytes = 0, held }) => Math.min(usedBytes, held), settled) / measured
     return {
       bytes: Math.round(scale * sum(({ held }) => held)),
       plannedBytes: Math.round(scale * this.#planned),

@@ -17,6 +17,7 @@ import {
   type RestoredPin,
 } from '@cluster/interface'
 import { type Administrator, assertWritable } from '@cluster/peer-kit'
+import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { type RemotePeers, replicationOn } from '@cluster/peer-kit/rpc'
 import { CidSet } from '@cluster/pinset'
 import { type RecordDeps, removeRecord, writeRecord } from '@cluster/publishing'
@@ -38,13 +39,16 @@ export interface DefaultsDeps {
   readonly setting: ReplicationSetting
   readonly status: Pick<StatusService, 'overview'>
   readonly placement: Pick<Placement, 'availablePeers' | 'rooms' | 'sizer' | 'spreadSurplus'>
-  readonly capacity: Pick<Capacity, 'isFull'>
-  readonly remote: Pick<RemotePeers, 'releaseOf' | 'replication'>
+  readonly capacity: Pick<Capacity, 'isFull' | 'members'>
+  readonly ipfs: Pick<IpfsPort, 'repoStat'>
+  readonly remote: Pick<RemotePeers, 'releaseOf' | 'replication' | 'repoStat'>
 }
 
 type Scope = { readonly includesExisting?: boolean } & AbortOptions
 
 const PEER_TIMEOUT_MS = 2_000
+/** Kubo takes seconds to measure a large repository. */
+const MEASURE_TIMEOUT_MS = 10_000
 
 /** Shows, plans and changes the default replication of the cluster. */
 export class ReplicationDefaults {
@@ -87,7 +91,9 @@ export class ReplicationDefaults {
     const change = await this.#changeTo(factors, options)
     const [current, rooms] = await Promise.all([this.replication(options), this.#rooms(options)])
     const { pins, others, estimate } = await this.#measure(change, rooms, options)
-    const { bytes, plannedBytes, neededBytes, availableBytes } = estimate
+    const { neededBytes = 0, availableBytes = 0 } = estimate ?? {}
+    const sizes = estimate && { bytes: estimate.bytes, plannedBytes: estimate.plannedBytes }
+    const free = rooms.flatMap(({ roomBytes }) => roomBytes ?? [])
     const lackOfSpace =
       includesExisting && neededBytes > availableBytes
         ? `the existing pins need ${formatBytes(neededBytes)} more, but the peers that lack them have room for ${formatBytes(availableBytes)}. Add space or a peer, or change only the default for new pins`
@@ -96,8 +102,8 @@ export class ReplicationDefaults {
     return {
       current,
       factors,
-      existing: { ...(change.from && { from: change.from }), pins, others, bytes, plannedBytes },
-      freeBytes: Math.round(rooms.reduce((sum, { roomBytes = 0 }) => sum + roomBytes, 0)),
+      existing: { ...(change.from && { from: change.from }), pins, others, ...sizes },
+      ...(free.length > 0 && { freeBytes: Math.round(free.reduce((sum, bytes) => sum + bytes)) }),
       ...(refusal !== undefined && { refusal }),
     }
   }
@@ -160,24 +166,33 @@ export class ReplicationDefaults {
     return `each pin would need ${min} peers, but only ${length} can take pins. Start or add peers${range}`
   }
 
+  /** Measures anew, because what the peers have reported lacks the latest uploads. */
   async #rooms(options: AbortOptions): Promise<readonly PeerRoom[]> {
-    const { status, placement, capacity } = this.#deps
+    const { bulk, status, placement, capacity, ipfs, remote } = this.#deps
+    const { self, clock } = bulk
     const { peers } = await status.overview(options)
-    const rooms = placement.rooms()
-    return peers.map(({ peer, usedBytes }) => {
-      const room = capacity.isFull(peer) ? 0 : rooms.get(peer)
-      return {
-        peer,
-        usedBytes: usedBytes === undefined ? undefined : Number(usedBytes),
-        roomBytes: room === undefined ? undefined : Math.max(0, room),
-      }
+    const up = peers.filter(({ error, ipfsError }) => error === '' && ipfsError === '').map(({ peer }) => peer)
+    const stat = (peer: PeerId, to: AbortOptions) => (peer === self ? ipfs.repoStat(to) : remote.repoStat(peer, to))
+    const used = new Map<PeerId, number>()
+    for await (const reply of callAll(up, stat, { ...options, clock, limitMs: MEASURE_TIMEOUT_MS }))
+      if ('value' in reply) used.set(reply.peer, Number(reply.value.repoSize))
+    const [reported, unreserved] = [capacity.members.rooms(), placement.rooms()]
+    return peers.map(({ peer, usedBytes: usedBefore }) => {
+      const usedBytes = used.get(peer)
+      const growth = usedBytes === undefined || usedBefore === undefined ? 0 : usedBytes - Number(usedBefore)
+      const room = capacity.isFull(peer) ? 0 : reported.get(peer)
+      // The reserved bytes may be those that have arrived since, so only the larger of the two is subtracted.
+      const roomBytes = room && Math.max(0, Math.min(room - growth, unreserved.get(peer) ?? room))
+      return { peer, usedBytes, roomBytes }
     })
   }
 
+  /** There is no estimate if the size of no pin is known. */
   async #measure(change: Change, rooms: readonly PeerRoom[], options: AbortOptions) {
     const { bulk, administrator, placement } = this.#deps
     const [footprint, sizer, seen] = [new Footprint(rooms), placement.sizer(), new CidSet()]
     const counts = { pins: 0, others: 0 }
+    let hasSizes = false
     for await (const { steps, others } of followers(bulk, administrator, change, options)) {
       counts.pins += steps.length
       counts.others += others
@@ -192,8 +207,9 @@ export class ReplicationDefaults {
         stored.map(([pin]) => pin),
         options,
       )
+      hasSizes ||= sizes.some((size) => size !== undefined)
       for (const [i, [pin, factors]] of stored.entries()) footprint.add(pin, sizes[i] ?? sizer.mean, factors)
     }
-    return { ...counts, estimate: footprint.estimate() }
+    return { ...counts, estimate: hasSizes ? footprint.estimate() : undefined }
   }
 }

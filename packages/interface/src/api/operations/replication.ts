@@ -38,8 +38,8 @@ const existingPins = s.struct({
   from: s.optional(factors, 'the former default, by which the pins are selected; absent if there is none'),
   pins: s.doc(s.count, 'pins, versions, requests and objects that get the new factors'),
   others: s.doc(s.count, 'those that keep other factors'),
-  bytes: s.doc(s.count, 'the estimated size of all replicas of `pins`'),
-  plannedBytes: s.doc(s.count, 'the same after the change'),
+  bytes: s.optional(s.count, 'the estimated size of all replicas of `pins`; absent if it is unknown'),
+  plannedBytes: s.optional(s.count, 'the same after the change'),
 })
 export interface ExistingPins extends s.Infer<typeof existingPins> {}
 
@@ -48,7 +48,7 @@ const replicationPlan = s.named('ReplicationPlan', () =>
     current: defaultReplication,
     factors,
     existing: s.doc(existingPins, 'what `existing` changes, even if it is not given'),
-    freeBytes: s.doc(s.count, 'the free space above the reserve, summed over the peers that report it'),
+    freeBytes: s.optional(s.count, 'the free space above the reserve, summed over the peers that report it'),
     refusal: s.optional(s.string, 'why the change would be refused'),
   }),
 )

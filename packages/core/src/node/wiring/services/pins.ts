@@ -56,6 +56,7 @@ export function wireDefaults(
     status,
     placement,
     capacity: inputs.capacity.capacity,
+    ipfs: inputs.storage.watchedIpfs,
     remote,
   })
 }
