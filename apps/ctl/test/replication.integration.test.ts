@@ -13,14 +13,21 @@ const current = {
     { peer: OTHER, peername: 'laptop', source: 'unknown' },
   ],
 }
-const existing = { from: EVERY, pins: 2, others: 1, bytes: 300e6, plannedBytes: 200e6 }
+const existing = { from: [EVERY], pins: 2, others: 1, bytes: 300e6, plannedBytes: 200e6 }
 
 async function serve(refusal?: string) {
   const { api, host } = await startCluster()
   const calls: Factors[] = []
   Object.assign(api, {
     replication: async () => current,
-    replicationPlan: async (factors: Factors) => ({ current, factors, existing, freeBytes: 50e6, refusal }),
+    replicationPlan: async (factors: Factors) => ({
+      current,
+      factors,
+      existing,
+      belowMinimum: 0,
+      freeBytes: 50e6,
+      refusal,
+    }),
     async *replicationSet(factors: Factors) {
       calls.push(factors)
       yield []

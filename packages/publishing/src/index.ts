@@ -26,4 +26,4 @@
 
 export { assertPublishable, checkNewLink, checkUploadedName, type PublishDeps } from './check/check.ts'
 export { createPublishing, type Publishing } from './publishing.ts'
-export { type Entry, type RecordDeps, recordCid, recordOf, removeRecord, writeRecord } from './records.ts'
+export { type Entry, type RecordDeps, recordCid, recordOf, writeRecord } from './records.ts'

@@ -318,7 +318,8 @@ export const busyCluster = async (): Promise<BusyCluster> => {
     replicationPlan: async (factors: Factors) => ({
       current: REPLICATION,
       factors,
-      existing: { from: REPLICATION.factors, pins: 1, others: 2, bytes: 3, plannedBytes: 4 },
+      existing: { from: [REPLICATION.factors], pins: 1, others: 2, bytes: 3, plannedBytes: 4 },
+      belowMinimum: 1,
       freeBytes: 5,
       refusal: 'a <reason>',
     }),

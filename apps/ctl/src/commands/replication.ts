@@ -51,6 +51,7 @@ It refuses if there are too few peers, or if the existing pins would not fit.`
   static override args = { factors: Args.string() }
   static override flags = {
     existing: Flags.boolean({ description: 'also change the pins that have the former default' }),
+    raise: Flags.boolean({ description: 'like --existing, and also raise all pins that have a lower minimum' }),
     'dry-run': Flags.boolean({ description: 'print the plan and the pins that would change, and change nothing' }),
     yes: Flags.boolean({ char: 'y', description: 'do not ask for confirmation' }),
   }
@@ -59,16 +60,17 @@ It refuses if there are too few peers, or if the existing pins would not fit.`
   async run(): Promise<void> {
     const { args, flags } = await this.parse(ReplicationSet)
     const factors = factorsOf(args.factors)
-    const { existing: includesExisting, 'dry-run': isDryRun } = flags
+    const { raise: raises, 'dry-run': isDryRun } = flags
+    const includesExisting = flags.existing || raises
     const { client, out } = await this.session(flags)
-    const plan = await required(client.replicationPlan(factors, { includesExisting }))
-    out.value(plan, ROUTES.replicationPlan.answer.codec, (shown) => planText(shown, includesExisting))
+    const plan = await required(client.replicationPlan(factors, { includesExisting, raises }))
+    out.value(plan, ROUTES.replicationPlan.answer.codec, (shown) => planText(shown, { includesExisting, raises }))
     if (plan.refusal !== undefined) throw new ClientError('setting the replication', plan.refusal)
     const pins = includesExisting ? plan.existing.pins : 0
     const confirm = isDryRun || flags.yes || pins === 0 ? undefined : terminalConfirm()
     if (confirm !== undefined && !(await confirm(`Change the default and ${countOf(pins, 'pin')}?`)))
       throw new ClientError('', 'cancelled: nothing was changed')
-    const steps = client.replicationSet(factors, { includesExisting, isDryRun })
+    const steps = client.replicationSet(factors, { includesExisting, raises, isDryRun })
     if (!includesExisting) return void (await Array.fromAsync(steps))
     await printSteps(steps, out, {
       isDryRun,

@@ -27,9 +27,21 @@ export const replicationText = ({ factors, isSet, peers }: DefaultReplication): 
     ...peers.map((peer) => `${nameOf(peer)} | ${shown(peer.factors)} | ${sourceText(peer)}`),
   ].join('\n')
 
-function existingLines({ from, pins, others, bytes, plannedBytes }: ExistingPins, isIncluded: boolean): string[] {
-  const followers = `${countOf(pins, 'pin')} with the former default (${shown(from)})`
-  if (!isIncluded) return pins === 0 ? [] : [`Unchanged: ${followers}. To change them too, add --existing`]
+interface Scope {
+  readonly includesExisting?: boolean | undefined
+  readonly raises?: boolean | undefined
+}
+
+function existingLines(
+  { from, pins, others, bytes, plannedBytes }: ExistingPins,
+  { includesExisting, raises }: Scope,
+): string[] {
+  const reasons = [
+    ...(from.length === 0 ? [] : [`the former default (${from.map(formatFactors).join(' or ')})`]),
+    ...(raises ? ['a lower minimum'] : []),
+  ]
+  const followers = `${countOf(pins, 'pin')} with ${reasons.join(' or ')}`
+  if (!includesExisting) return pins === 0 ? [] : [`Unchanged: ${followers}. To change them too, add --existing`]
   const space =
     bytes === undefined || plannedBytes === undefined
       ? 'size unknown, so they may not fit'
@@ -42,19 +54,22 @@ function existingLines({ from, pins, others, bytes, plannedBytes }: ExistingPins
 }
 
 export function planText(
-  { current, factors, existing, freeBytes }: ReplicationPlan,
-  includesExisting: boolean,
+  { current, factors, existing, belowMinimum, freeBytes }: ReplicationPlan,
+  scope: Scope,
 ): string {
   const named = (label: string, source: PeerReplication['source']) => {
     const names = current.peers.filter((peer) => peer.source === source).map(nameOf)
     return names.length === 0 ? [] : [`${label}: ${names.join(', ')}`]
   }
   const [before, after] = [shown(current.factors), shown(factors)]
+  const copies = factors.min < 0 ? 'a copy on every peer' : `${factors.min} copies`
+  const warning = `Warning: ${countOf(belowMinimum, 'pin')} will stay below the new minimum, and may not have ${copies}. To raise all such pins: ipfs-cluster-ctl replication set ${after} --raise`
   return [
     `Default replication: ${before === after ? after : `${before} -> ${after}`}`,
-    ...existingLines(existing, includesExisting),
+    ...existingLines(existing, scope),
     `Free now: ${freeBytes === undefined ? 'unknown' : formatBytes(freeBytes)} on ${countOf(current.peers.length, 'peer')}`,
     ...named('Not responding, and will follow when back', 'unknown'),
     ...named('Go peers and older releases keep the default in their own service.json', 'unsupported'),
+    ...(belowMinimum === 0 ? [] : [warning]),
   ].join('\n')
 }

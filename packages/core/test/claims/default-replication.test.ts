@@ -68,7 +68,7 @@ describe.each([
     await pin(b, THREE)
     await pin(PUBLIC_BACKUPS.cid)
     expect((await world.run(cluster.replicationPlan(TWO, EXISTING))).existing).toEqual({
-      from: EVERY,
+      from: [EVERY],
       pins: 1,
       others: 1,
       bytes: 300 * MB,
@@ -116,6 +116,39 @@ it('completes a change later, without the pins that have asked for the former de
   await pin(b, EVERY)
   await world.run(set(cluster, TWO, EXISTING))
   expect([await stored(a), await stored(b)]).toEqual([TWO, EVERY])
+})
+
+it.each(['at once', 'later'])('changes the pins of a default that was unset, %s', async (when) => {
+  const { world, cluster, holders, stored, pin } = await start(3)
+  await pin(a)
+  await world.run(set(cluster, ONE, EXISTING))
+  await world.run(cluster.replicationUnset())
+  await world.clock.advance(120_000)
+  expect([holders(a).length, (await world.run(cluster.replication())).isSet]).toEqual([1, false])
+  await pin(b)
+  await pin(c, ONE)
+  await world.run(cluster.replicationUnset())
+  if (when === 'later') await world.run(set(cluster, TWO))
+  await world.run(set(cluster, TWO, EXISTING))
+  await world.clock.advance(5_000)
+  expect([await stored(a), await stored(b), await stored(c)]).toEqual([TWO, TWO, ONE])
+  expect(holders(a)).toHaveLength(2)
+})
+
+it('counts the pins that stay below the minimum, and raises them without lowering any', async () => {
+  const { world, cluster, holders, stored, pin } = await start(3, ONE)
+  const [wide, other] = [cidOf('wide'), cidOf('other')]
+  await pin(a)
+  await pin(b, THREE)
+  await pin(c, EVERY)
+  await pin(wide, { min: 1, max: 3 })
+  await pin(other, { min: 1, max: 2 })
+  const below = async (scope = {}) => (await world.run(cluster.replicationPlan(TWO, scope))).belowMinimum
+  expect([await below(), await below(EXISTING), await below({ raises: true })]).toEqual([3, 2, 0])
+  await world.run(set(cluster, TWO, { raises: true }))
+  await world.clock.advance(5_000)
+  expect(await Promise.all([a, b, c, wide, other].map(stored))).toEqual([TWO, THREE, EVERY, { min: 2, max: 3 }, TWO])
+  expect([holders(a).length, await below()]).toEqual([2, 0])
 })
 
 it.each(['ours', 'Go'])('keeps the only readable replica, on a peer of %s', async (kind) => {

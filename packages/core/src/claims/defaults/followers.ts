@@ -4,23 +4,32 @@ import { type AbortOptions, type Factors, type Pin, PUBLIC_BACKUPS, rulesOf } fr
 import { type Administrator, isPast, type OwnedClaims, type Step } from '@cluster/peer-kit'
 import { PlainPins } from '../bulk/plain-pins.ts'
 import type { BulkDeps } from '../deps.ts'
-import { areSame, factorsOf } from './setting.ts'
+import { areSame, type FormerDefault, factorsOf } from './setting.ts'
 
 export interface Change {
-  /** Undefined if no other default is known. */
-  readonly from: Factors | undefined
+  readonly from: readonly FormerDefault[]
   readonly to: Factors
-  /** When `from` ceased to be the default, if it has. A later claim with those factors has asked for them. */
-  readonly until?: Pin['timestamp']
+  /** Whether it also selects each claim with a lower minimum. */
+  readonly raises: boolean
 }
 
-/** Yields the edits of the claims that follow the default, and the number of those that keep other factors. */
+export interface Followers {
+  readonly steps: readonly Step[]
+  /** The number of claims that keep other factors. */
+  readonly others: number
+  /** The number of claims with a lower minimum than the new one, before and after the steps. */
+  readonly below: { readonly before: number; readonly after: number }
+}
+
+const replicasOf = (factor: number): number => (factor < 0 ? Number.POSITIVE_INFINITY : factor)
+
+/** Yields the edits of the claims that follow the default. */
 export async function* followers(
   deps: BulkDeps,
   administrator: Administrator,
-  { from, to, until }: Change,
+  { from, to, raises }: Change,
   options: AbortOptions,
-): AsyncGenerator<{ readonly steps: readonly Step[]; readonly others: number }> {
+): AsyncGenerator<Followers> {
   async function* allClaims(): AsyncGenerator<OwnedClaims> {
     for await (const claims of new PlainPins(deps).list({ filter: {} }, options))
       yield { claims, defaultOf: (factors) => factors }
@@ -29,12 +38,26 @@ export async function* followers(
   const isContent = (pin: Pin) =>
     rulesOf(pin).matchesFilters && pin.cid !== PUBLIC_BACKUPS.cid && !isPast(pin.expireAt, deps.clock)
   for await (const { claims, defaultOf } of allClaims()) {
-    const [former, wanted] = [from && defaultOf(from), defaultOf(to)]
-    const follows = (pin: Pin) =>
-      former !== undefined && areSame(factorsOf(pin), former) && (until === undefined || (pin.timestamp ?? 0n) <= until)
+    const wanted = defaultOf(to)
+    const formers = from.map((former) => ({ ...former, own: defaultOf(former.factors) }))
+    const formerOf = (pin: Pin) =>
+      formers.find(
+        ({ own, until }) => areSame(factorsOf(pin), own) && (until === undefined || (pin.timestamp ?? 0n) <= until),
+      )
+    const isBelow = (pin: Pin) => replicasOf(pin.replicationFactorMin) < replicasOf(wanted.min)
     const differing = claims.filter((pin) => isContent(pin) && !areSame(factorsOf(pin), wanted))
-    const edit = { replicationFactorMin: wanted.min, replicationFactorMax: wanted.max }
-    const steps = differing.filter(follows).map((pin): Step => ({ change: 'change', pin, what: '', edit }))
-    yield { steps, others: differing.length - steps.length }
+    const selected = differing.filter((pin) => formerOf(pin) !== undefined || (raises && isBelow(pin)))
+    const steps = selected.map((pin): Step => {
+      // Raising a pin must not take a replica from it.
+      const keepsMax = formerOf(pin) === undefined && pin.replicationFactorMax > replicasOf(wanted.max)
+      const replicationFactorMax = keepsMax ? pin.replicationFactorMax : wanted.max
+      return { change: 'change', pin, what: '', edit: { replicationFactorMin: wanted.min, replicationFactorMax } }
+    })
+    const before = differing.filter(isBelow).length
+    yield {
+      steps,
+      others: differing.length - steps.length,
+      below: { before, after: before - selected.filter(isBelow).length },
+    }
   }
 }

@@ -20,7 +20,7 @@ import { type Administrator, assertWritable } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { type RemotePeers, replicationOn } from '@cluster/peer-kit/rpc'
 import { CidSet } from '@cluster/pinset'
-import { type RecordDeps, removeRecord, writeRecord } from '@cluster/publishing'
+import { type RecordDeps, writeRecord } from '@cluster/publishing'
 import type { Capacity } from '@cluster/replica'
 import { callAll } from '@cluster/runtime'
 import type { Placement } from '../../placement/index.ts'
@@ -30,7 +30,7 @@ import type { Plan } from '../bulk/plan.ts'
 import type { BulkDeps } from '../deps.ts'
 import { type Change, followers } from './followers.ts'
 import { Footprint, type PeerRoom } from './footprint.ts'
-import { areSame, entryOf, type ReplicationSetting, SETTING } from './setting.ts'
+import { areSame, entryOf, type FormerDefault, type ReplicationSetting, SETTING, unsetEntryOf } from './setting.ts'
 
 export interface DefaultsDeps {
   readonly bulk: BulkDeps
@@ -44,7 +44,7 @@ export interface DefaultsDeps {
   readonly remote: Pick<RemotePeers, 'releaseOf' | 'replication' | 'repoStat'>
 }
 
-type Scope = { readonly includesExisting?: boolean } & AbortOptions
+type Scope = { readonly includesExisting?: boolean; readonly raises?: boolean } & AbortOptions
 
 const PEER_TIMEOUT_MS = 2_000
 /** Kubo takes seconds to measure a large repository. */
@@ -86,11 +86,12 @@ export class ReplicationDefaults {
     }
   }
 
-  async replicationPlan(factors: Factors, { includesExisting, signal }: Scope = {}): Promise<ReplicationPlan> {
+  async replicationPlan(factors: Factors, { raises = false, signal, ...scope }: Scope = {}): Promise<ReplicationPlan> {
+    const includesExisting = raises || scope.includesExisting
     const options = signal ? { signal } : {}
-    const change = await this.#changeTo(factors, options)
+    const change = await this.#changeTo(factors, raises, options)
     const [current, rooms] = await Promise.all([this.replication(options), this.#rooms(options)])
-    const { pins, others, estimate } = await this.#measure(change, rooms, options)
+    const { pins, others, below, estimate } = await this.#measure(change, rooms, options)
     const { neededBytes = 0, availableBytes = 0 } = estimate ?? {}
     const sizes = estimate && { bytes: estimate.bytes, plannedBytes: estimate.plannedBytes }
     const free = rooms.flatMap(({ roomBytes }) => roomBytes ?? [])
@@ -102,7 +103,8 @@ export class ReplicationDefaults {
     return {
       current,
       factors,
-      existing: { ...(change.from && { from: change.from }), pins, others, ...sizes },
+      existing: { from: change.from.map((former) => former.factors), pins, others, ...sizes },
+      belowMinimum: includesExisting ? below.after : below.before,
       ...(free.length > 0 && { freeBytes: Math.round(free.reduce((sum, bytes) => sum + bytes)) }),
       ...(refusal !== undefined && { refusal }),
     }
@@ -112,22 +114,25 @@ export class ReplicationDefaults {
   async *replicationSet(
     factors: Factors,
     {
-      includesExisting = false,
+      includesExisting: isAsked = false,
+      raises = false,
       isDryRun = false,
       ...options
     }: { readonly isDryRun?: boolean } & Scope & ChangeOptions = {},
   ): AsyncIterable<readonly RestoredPin[]> {
     const { bulk, records, administrator, setting, placement } = this.#deps
     const reads = options.signal ? { signal: options.signal } : {}
+    const includesExisting = isAsked || raises
     assertWritable(bulk)
-    const change = await this.#changeTo(factors, reads)
+    const change = await this.#changeTo(factors, raises, reads)
     const refusal = includesExisting
-      ? (await this.replicationPlan(factors, { includesExisting, ...reads })).refusal
+      ? (await this.replicationPlan(factors, { includesExisting, raises, ...reads })).refusal
       : this.#lackOfPeers(factors)
     if (refusal !== undefined) throw badRequest(`cannot set the replication to ${formatFactors(factors)}: ${refusal}`)
     const { factors: former, isSet } = setting.own
+    const removed = isSet ? undefined : setting.stored?.removed
     if (!isDryRun && !(isSet && areSame(former, factors)))
-      await writeRecord(records, SETTING, () => entryOf(factors, former), options)
+      await writeRecord(records, SETTING, () => entryOf(factors, former, removed), options)
     if (!includesExisting) return
     const plan = async (all: Plan) => {
       for await (const { steps } of followers(bulk, administrator, change, reads)) await all.add(steps)
@@ -146,17 +151,22 @@ export class ReplicationDefaults {
 
   async replicationUnset(options: ChangeOptions = {}): Promise<void> {
     await this.#deps.bulk.policy.catchUp(options)
-    await removeRecord(this.#deps.records, SETTING.cid, options)
+    await writeRecord(this.#deps.records, SETTING, unsetEntryOf, options)
   }
 
   /** If the cluster has these factors already, the change that brought them is meant, so that it can be completed. */
-  async #changeTo(to: Factors, options: AbortOptions): Promise<Change> {
+  async #changeTo(to: Factors, raises: boolean, options: AbortOptions): Promise<Change> {
     const { bulk, setting } = this.#deps
     const text = formatFactors(to)
     if (parseFactors(text) === undefined) throw badRequest(`the replication must be ${FACTORS_SYNTAX}, not ${text}`)
     await bulk.policy.catchUp(options)
     const { own, stored } = setting
-    return areSame(own.factors, to) ? { from: stored?.former, to, until: stored?.since } : { from: own.factors, to }
+    const formers: (FormerDefault | undefined)[] = areSame(own.factors, to)
+      ? [stored?.replaced, stored?.removed]
+      : [{ factors: own.factors }, own.isSet ? undefined : stored?.removed]
+    const known = formers.filter((former) => former !== undefined)
+    const from = known.filter(({ factors }, i) => known.findIndex((first) => areSame(first.factors, factors)) === i)
+    return { from: from.filter(({ factors }) => !areSame(factors, to)), to, raises }
   }
 
   #lackOfPeers({ min }: Factors): string | undefined {
@@ -191,11 +201,13 @@ export class ReplicationDefaults {
   async #measure(change: Change, rooms: readonly PeerRoom[], options: AbortOptions) {
     const { bulk, administrator, placement } = this.#deps
     const [footprint, sizer, seen] = [new Footprint(rooms), placement.sizer(), new CidSet()]
-    const counts = { pins: 0, others: 0 }
+    const counts = { pins: 0, others: 0, below: { before: 0, after: 0 } }
     let hasSizes = false
-    for await (const { steps, others } of followers(bulk, administrator, change, options)) {
+    for await (const { steps, others, below } of followers(bulk, administrator, change, options)) {
       counts.pins += steps.length
       counts.others += others
+      counts.below.before += below.before
+      counts.below.after += below.after
       const stored: (readonly [Pin, Factors])[] = []
       for (const { pin: claim, edit: { replicationFactorMin: min = 0, replicationFactorMax: max = 0 } = {} } of steps) {
         const { cid } = targetOf({ ...claim, isWrapped: claim.request?.isWrapped })

@@ -23,22 +23,49 @@ export const factorsOf = ({ replicationFactorMin: min, replicationFactorMax: max
 })
 export const areSame = (a: Factors, b: Factors): boolean => a.min === b.min && a.max === b.max
 
-export interface StoredSetting {
+export interface FormerDefault {
   readonly factors: Factors
-  /** The default that it has replaced, which older pins may still have. */
-  readonly former: Factors | undefined
-  readonly since: Pin['timestamp']
+  /** When it ceased to be the default, if it has. A later claim with these factors has asked for them. */
+  readonly until?: Pin['timestamp']
 }
 
-export const entryOf = (factors: Factors, former: Factors): Entry => ({
+/** Older pins may still have the defaults in `replaced` and `removed`. */
+export interface StoredSetting {
+  /** Undefined after `replication unset`. */
+  readonly factors: Factors | undefined
+  readonly replaced: FormerDefault | undefined
+  /** What `replication unset` has removed, if that was the last change or the one before it. */
+  readonly removed: FormerDefault | undefined
+}
+
+export const entryOf = (factors: Factors, former: Factors, removed: FormerDefault | undefined): Entry => ({
   title: `default replication ${formatFactors(factors)}`,
-  fields: { factors: formatFactors(factors), ...(!areSame(factors, former) && { former: formatFactors(former) }) },
+  fields: {
+    factors: formatFactors(factors),
+    ...(!areSame(factors, former) && { former: formatFactors(former) }),
+    ...(removed && { removed: formatFactors(removed.factors), removed_at: `${removed.until ?? ''}` }),
+  },
 })
 
+/** What `replication unset` leaves of the record, or undefined if no default is set. */
+export function unsetEntryOf(record: Pick<Entry, 'fields'> | undefined): Entry | undefined {
+  const removed = record?.fields.factors
+  return removed === undefined ? undefined : { title: 'default replication unset', fields: { removed } }
+}
+
 function settingOf(pin: Pin | undefined): StoredSetting | undefined {
-  const { fields, timestamp: since } = recordOf(pin) ?? {}
-  const factors = parseFactors(fields?.factors ?? '')
-  return factors && { factors, former: parseFactors(fields?.former ?? ''), since }
+  const record = recordOf(pin)
+  if (record === undefined) return undefined
+  const { fields, timestamp } = record
+  const [factors, replaced, removed] = [fields.factors, fields.former, fields.removed].map((text) =>
+    parseFactors(text ?? ''),
+  )
+  const removedAt = fields.removed_at ?? ''
+  return {
+    factors,
+    replaced: replaced && { factors: replaced, until: timestamp },
+    removed: removed && { factors: removed, until: /^\d+$/.test(removedAt) ? BigInt(removedAt) : timestamp },
+  }
 }
 
 export interface SettingDeps {
@@ -67,7 +94,7 @@ export class ReplicationSetting {
 
   get own(): OwnReplication {
     const configured = this.#configured
-    return { factors: this.#stored?.factors ?? configured, configured, isSet: this.#stored !== undefined }
+    return { factors: this.#stored?.factors ?? configured, configured, isSet: this.#stored?.factors !== undefined }
   }
 
   async load(): Promise<void> {

@@ -35,7 +35,7 @@ const defaultReplication = s.named('DefaultReplication', () =>
 export interface DefaultReplication extends s.Infer<typeof defaultReplication> {}
 
 const existingPins = s.struct({
-  from: s.optional(factors, 'the former default, by which the pins are selected; absent if there is none'),
+  from: s.doc(s.list(factors), 'the former defaults, by which the pins are selected'),
   pins: s.doc(s.count, 'pins, versions, requests and objects that get the new factors'),
   others: s.doc(s.count, 'those that keep other factors'),
   bytes: s.optional(s.count, 'the estimated size of all replicas of `pins`; absent if it is unknown'),
@@ -48,6 +48,7 @@ const replicationPlan = s.named('ReplicationPlan', () =>
     current: defaultReplication,
     factors,
     existing: s.doc(existingPins, 'what `existing` changes, even if it is not given'),
+    belowMinimum: s.doc(s.count, 'pins that keep a lower minimum than the new one, which `raise` would change'),
     freeBytes: s.optional(s.count, 'the free space above the reserve, summed over the peers that report it'),
     refusal: s.optional(s.string, 'why the change would be refused'),
   }),
@@ -68,6 +69,7 @@ const EXISTING = option.boolean(
   'includesExisting',
   'also change the pins of all accounts that have the former default',
 )
+const RAISE = option.boolean('raise', 'raises', 'like `existing`, and also raise all pins that have a lower minimum')
 
 export const REPLICATION_OPERATIONS = {
   replication: operation(
@@ -83,7 +85,7 @@ export const REPLICATION_OPERATIONS = {
     'admin',
     'Get what a change of the default replication would do, and whether it fits.',
     one(replicationPlan),
-    { query: [argument(FACTORS), EXISTING] },
+    { query: [argument(FACTORS), EXISTING, RAISE] },
   ),
   /** Throws BAD_REQUEST with the `refusal` of the plan. */
   replicationSet: operation(
@@ -91,7 +93,7 @@ export const REPLICATION_OPERATIONS = {
     'admin',
     'Set the default replication factors of all peers. With `existing`, streams a line for each edited pin; repeat an interrupted request to complete it.',
     stream(restoredPin),
-    { query: [argument(FACTORS), EXISTING, DRY_RUN] },
+    { query: [argument(FACTORS), EXISTING, RAISE, DRY_RUN] },
   ),
   replicationUnset: operation(
     'DELETE /replication',
