@@ -13,6 +13,7 @@ import {
   pinMarks,
   publishedMark,
   publishedUntil,
+  withOwnCid,
 } from '@cluster/interface'
 import { isPast } from './time.ts'
 
@@ -74,7 +75,10 @@ export function mergedPin(existing: Pin, wanted: Pin): Pin {
     metadata: { ...options.metadata, ...place },
     expireAt: laterExpiry(existing.expireAt, wanted.expireAt),
   }
-  return pinMarks(wanted).published === undefined ? withLinkEndOf(existing, pin) : pin
+  if (pinMarks(wanted).published === undefined) return withLinkEndOf(existing, pin)
+  // A write that expires publishes only until then, even if the pin lasts longer.
+  const expiresAt = Math.max(endOf(wanted), Math.min(endOf(existing), publishedUntil(existing) ?? 0))
+  return withLinkEndOf({ metadata: {}, expiresAt }, { ...pin, metadata: withOwnCid(pin.cid, pin.metadata) })
 }
 
 /** Whether writing `pin` as it is would take the name, life or replicas of `existing`. */

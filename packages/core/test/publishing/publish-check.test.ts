@@ -1,5 +1,13 @@
 import { keyOf } from '@cluster/connector-kit'
-import { type AccountView, type AddOptions, type Operations, PinKey, pinOf, storedPinJson } from '@cluster/interface'
+import {
+  type AccountView,
+  type AddOptions,
+  type Operations,
+  PinKey,
+  pinOf,
+  publishedUntil,
+  storedPinJson,
+} from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { withTrailer } from '@cluster/runtime/backup'
 import type { CID } from 'multiformats/cid'
@@ -150,5 +158,27 @@ describe('an upload', () => {
     await expect(upload(api, '.env', { ...more, wrap: false })).rejects.toThrow('is named ".env"')
     const cid = await upload(api, 'a', more)
     expect((await api.pinGet(cid)).metadata[PinKey.published]).toBe(cid)
+  })
+
+  it.each([
+    ['an administrator', false, {}],
+    ['an administrator, in shards', false, { shard: true }],
+    ['an account', true, {}],
+  ])('of %s that expires does not publish a lasting pin for longer', async (_, isAccount, more) => {
+    const { cluster } = await setUp()
+    const api = isAccount ? await account(cluster, 'alice') : cluster
+    const cid = await upload(api, 'a', { ...more, metadata: {} })
+    const linkEndAfter = async (end?: number) => {
+      await upload(api, 'a', { ...more, expireAt: end === undefined ? undefined : BigInt(end) * 1_000_000n })
+      const pin = await api.pinGet(cid)
+      expect(pin.expireAt).toBeUndefined()
+      return publishedUntil(pin)
+    }
+    const end = Date.UTC(2100, 0)
+    expect(await linkEndAfter(end)).toBe(end)
+    // Nor does it shorten a link that others may have.
+    expect(await linkEndAfter(end - 1_000)).toBe(end)
+    expect(await linkEndAfter()).toBe(Infinity)
+    expect(await linkEndAfter(end)).toBe(Infinity)
   })
 })
