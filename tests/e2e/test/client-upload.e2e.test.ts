@@ -90,7 +90,8 @@ it.each([10, LARGE_BYTES])('a folder of %i bytes gets the CID of add -r, and no 
   await writeFile(join(folder, '.env'), randomBytes(size))
   const pins = () => Array.fromAsync(client.allocations(PinType.all), (pin) => pin.cid)
   const before = await pins()
-  for (const path of [folder, join(folder, '.env')])
+  await symlink('.env', join(folder, 'settings.txt'))
+  for (const path of [folder, join(folder, '.env'), join(folder, 'settings.txt')])
     await expect(client.upload(path, { publish: true, hidden: true })).rejects.toMatchObject({
       code: 'PUBLISH_REFUSED',
     })

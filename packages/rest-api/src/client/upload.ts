@@ -48,7 +48,7 @@ interface Content {
   readonly skipped: readonly string[]
 }
 
-export type PathReader = (path: string | URL, hidden: boolean) => Promise<Content>
+export type PathReader = (path: string | URL, options: { hidden: boolean; publish: boolean }) => Promise<Content>
 
 export const noDisk: PathReader = async (path) => {
   throw new TypeError(
@@ -85,7 +85,7 @@ export function uploadCalls(send: Send, readPath: PathReader): UploadCalls {
         throw new TypeError(`${name} is ${JSON.stringify(value)}, but must be true or false`)
     const { input, sizes, skipped } =
       typeof source === 'string' || source instanceof URL
-        ? await readPath(source, add.hidden ?? false)
+        ? await readPath(source, { hidden: add.hidden ?? false, publish })
         : inMemory(source, add.name)
     let root: AddedOutput | undefined
     for await (const output of send(input, { ...add, ...sizes }, { publish, signal, isIncremental, onProgress }))
