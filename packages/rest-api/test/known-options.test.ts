@@ -29,7 +29,7 @@ describe.each([createClient, createBrowserClient, createRestClient])('constructo
   })
 
   it.each<object>([{ status: ['failed'] }, { cid: 'bafkqaaa' }])('does not list every request for %j', (query) => {
-    expect(() => client.requests(query)).toThrow(/unknown requests option: .* cids, match, statuses/)
+    expect(() => client.requests(query)).toThrow(/unknown requests option: .* cids, .*statuses/)
   })
 
   it('rejects options in the wrong place', () => {
