@@ -156,6 +156,8 @@ test.each<[Situation, string | undefined]>([
   const { cluster } = first
   const [, , holder = new FakeIpfs()] = nodes
   holder.blocks.set(cid, Buffer.from(TEXT))
+  // A fake node would otherwise pin the content without any source.
+  for (const node of nodes) if (node !== holder) node.stuck.add(cid)
   await pass(2_000)
   await run(cluster.pin(pinOf(cid, { replicationFactorMin: 1, replicationFactorMax: 1, userAllocations: [PEERS[2]] })))
   await pass(5_000)
