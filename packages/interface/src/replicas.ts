@@ -41,11 +41,11 @@ export interface ReplicaHealth {
   /** The under-replicated pins that were left out as in progress. Missing if there are none. */
   readonly inProgress?: number
   /**
-   * The fewest confirmed replicas of any pin, where a new pin counts with those on their way. Only among the faults. Missing
+   * The fewest confirmed replicas of any pin, apart from those in `copying`. Only among the faults. Missing
    * if no pin needs replicas, and up to release 1.3.0.
    */
   readonly fewestReplicas?: number
-  /** The new pins that do not have `fewestReplicas` yet. Missing if there are none. */
+  /** The new pins whose first replica is on its way. Missing if there are none. */
   readonly copying?: number
   /** Only from `replicaHealth`, whose own counts include the pins in progress. Missing up to release 1.2. */
   readonly faults?: Omit<ReplicaHealth, 'faults'>

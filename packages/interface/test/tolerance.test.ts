@@ -93,7 +93,7 @@ it('guesses nothing about replicas that are not counted, but tells an empty clus
   expect(linesOf({ ...overview, pins: 0 })?.[0]).toBe('New content will survive 1 failure: a pin gets 2 replicas')
 })
 
-it('names the new pins that lack replicas so far', () => {
+it('names the new pins that have no replica so far', () => {
   const replicas = { underReplicated: 0, unavailable: 0, fewestReplicas: 2, copying: 3 }
   expect(linesOf({ ...cluster({ peers: 3, factor: 2 }), replicas })?.[0]).toContain('except 3 new pins')
 })

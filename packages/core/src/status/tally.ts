@@ -84,8 +84,8 @@ export function conditionsOf(observed: ObservedPin, domains: FailureDomains): re
 class Weakest {
   readonly #survey: Survey
   #fewest = Number.POSITIVE_INFINITY
-  /** For each pin that expects further replicas, how many it has now. */
-  readonly #incomplete: number[] = []
+  /** The new pins that are waiting for their first replica. */
+  #copying = 0
 
   constructor(survey: Survey) {
     this.#survey = survey
@@ -93,15 +93,17 @@ class Weakest {
 
   /** Call this with each exception, as it is and as it will be with the replicas that are on their way. */
   add(observed: ObservedPin, expected: ObservedPin): void {
-    this.#fewest = Math.min(this.#fewest, this.#survey.reliableReplicasOf(expected))
-    if (expected !== observed) this.#incomplete.push(this.#survey.reliableReplicasOf(observed))
+    const confirmed = this.#survey.reliableReplicasOf(observed)
+    // Once the cluster holds a pin, it may be the only source, and replicas that are on their way die with it.
+    const replicas = confirmed > 0 ? confirmed : this.#survey.reliableReplicasOf(expected)
+    if (replicas > confirmed) this.#copying++
+    this.#fewest = Math.min(this.#fewest, replicas)
   }
 
   async result(): Promise<Pick<ReplicaHealth, 'fewestReplicas' | 'copying'>> {
     const fewestReplicas = Math.min(this.#fewest, await this.#survey.fewestAllocated())
     if (!Number.isFinite(fewestReplicas)) return {}
-    const copying = this.#incomplete.filter((replicas) => replicas < fewestReplicas).length
-    return { fewestReplicas, ...(copying > 0 && { copying }) }
+    return { fewestReplicas, ...(this.#copying > 0 && { copying: this.#copying }) }
   }
 }
 

@@ -61,14 +61,24 @@ describe('the fewest replicas', () => {
     expect(await fewest()).toBe(1)
   })
 
-  it('do not fall for a new pin, unless it takes too long', async () => {
+  it('are the confirmed ones of a new pin that a peer has yet to copy', async () => {
+    world = await World.start(4)
+    await pin(a)
+    silence(3)
+    await pin(b, {}, 2_000)
+    expect(await counted()).toMatchObject({ fewestReplicas: 3, underReplicated: 0, inProgress: 1 })
+    expect((await counted())?.copying).toBeUndefined()
+    expect(failureToleranceOf(await overview())?.content).toBe(2)
+  })
+
+  it('do not fall for a new pin without any replica, unless it takes too long', async () => {
     world = await World.start(3)
     await pin(a)
-    for (const index of [1, 2]) silence(index)
+    for (const index of [0, 1, 2]) silence(index)
     await pin(b, {}, 2_000)
     expect(await counted()).toMatchObject({ fewestReplicas: 3, copying: 1 })
     await world.clock.advance(300_000)
-    expect(await fewest()).toBe(1)
+    expect(await fewest()).toBe(0)
   })
 
   it('do not fall while an edited pin is checked again, unless that takes too long', async () => {

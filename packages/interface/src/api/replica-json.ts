@@ -38,10 +38,7 @@ const replicaCounts = () => ({
     s.count,
     'the fewest confirmed replicas of any pin, apart from those in `copying`; absent if it is not known. `GET /health/replicas` has it in `faults`',
   ),
-  copying: s.optional(
-    s.count,
-    'new pins that have fewer replicas than `fewest_replicas`, because those are on their way',
-  ),
+  copying: s.optional(s.count, 'new pins whose first replica is on its way'),
   degraded: s.optional(s.count, 'pins that have their minimum of replicas, but not their maximum'),
   misplaced: s.optional(s.count, 'pins whose replicas could span more failure domains'),
 })

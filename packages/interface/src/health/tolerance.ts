@@ -58,8 +58,7 @@ function ofContent({ pins, replicas }: ClusterOverview, capacity: WriteCapacity)
   if (fewest === undefined)
     return { summary: 'What the content survives is unknown', detail: 'its replicas are not counted yet' }
   if (fewest === 0) return { failures: -1, summary: 'Content is unavailable', detail: 'a pin has no confirmed replica' }
-  const except =
-    copying === 0 ? '' : `, except ${count(copying, 'new pin that is', 'new pins that are')} still being copied`
+  const except = copying === 0 ? '' : `, except ${count(copying, 'new pin that has', 'new pins that have')} none yet`
   const detail = fewest === 1 ? 'a pin has only 1 replica' : `every pin has at least ${replicasText(fewest)}${except}`
   return { failures: fewest - 1, summary: `Content survives ${failuresText(fewest - 1)}`, detail }
 }
