@@ -64,7 +64,14 @@ it.each<[Shape, number, number, string]>([
   [{ peers: 7, voters: 5, factor: 4, fewest: 4 }, 3, 2, '7 voters and 4 replicas: set `max_voters` to 7'],
   [{ peers: 5, voters: 3, factor: 3, fewest: 3 }, 2, 1, 'turn off `never_vote` until 5 peers vote'],
   [{ peers: 3, factor: 2, fewest: 2, quorum: { failureTolerance: 0 } }, 1, 0, '2 peers that the others can dial'],
-  [{ peers: 5, factor: 1, fewest: 3, down: 1 }, 2, 1, 'first bring back e'],
+  [{ peers: 5, factor: 1, fewest: 3, down: 1 }, 2, 1, 'To survive 2 failures: first start e'],
+  [{ peers: 4, factor: -1, fewest: 3, down: 1 }, 2, 0, 'To survive 1 failure: first start d'],
+  [
+    { peers: 4, factor: -1, fewest: 4, quorum: { down: ['d'], failureTolerance: 0 } },
+    3,
+    0,
+    'To survive 1 failure: first wait until the leader reaches all voters',
+  ],
 ])('%j: content survives %i failures, and writes %i', (shape, content, writes, advice) => {
   expect(failureToleranceOf(cluster(shape))).toMatchObject({ content, writes })
   expect(linesOf(cluster(shape))?.[2]?.slice(-advice.length)).toBe(advice)
@@ -96,4 +103,17 @@ it('guesses nothing about replicas that are not counted, but tells an empty clus
 it('names the new pins that have no replica so far', () => {
   const replicas = { underReplicated: 0, unavailable: 0, fewestReplicas: 2, copying: 3 }
   expect(linesOf({ ...cluster({ peers: 3, factor: 2 }), replicas })?.[0]).toContain('except 3 new pins')
+})
+
+it('advises no other factor for a new pin that is being copied', () => {
+  const replicas = { underReplicated: 0, unavailable: 0, fewestReplicas: 1, inProgress: 1 }
+  expect(linesOf({ ...cluster({ peers: 3, factor: -1 }), replicas })?.[2]).toBe(
+    'To survive 1 failure: first wait until the new pins have their replicas',
+  )
+})
+
+it('tells a stopped IPFS node from a stopped peer', () => {
+  const overview = cluster({ peers: 3, factor: 2, fewest: 1 })
+  const peers = overview.peers.map((each) => (each.peer === 'c' ? { ...each, ipfsError: 'refused' } : each))
+  expect(linesOf({ ...overview, peers })?.[2]).toBe('To survive 1 failure: first start the IPFS node of c')
 })

@@ -110,6 +110,19 @@ function ofWrites(overview: ClusterOverview, { requiredReplicas, eligiblePeers, 
   }
 }
 
+/** What has to be put right before more peers or replicas would help. */
+function firstStepOf(overview: ClusterOverview, lacksReplicas: boolean): string | undefined {
+  const down = overview.peers.flatMap(({ peer, peername, error, ipfsError }) => {
+    if (error !== '') return peername || peer
+    return ipfsError === '' ? [] : `the IPFS node of ${peername || peer}`
+  })
+  if (down.length > 0) return `start ${listOf(down)}`
+  if (quorumOf(overview)?.down.length) return 'wait until the leader reaches all voters'
+  if (lacksReplicas && overview.replicas?.underReplicated) return 'repair the pins that are under-replicated'
+  if (lacksReplicas && overview.replicas?.inProgress) return 'wait until the new pins have their replicas'
+  return undefined
+}
+
 /** What it takes for both the content and the writes to survive one failure more than the weaker of them. */
 function adviceOf(
   overview: ClusterOverview,
@@ -119,6 +132,8 @@ function adviceOf(
 ): ToleranceLine | undefined {
   if (content === undefined || writes === undefined || content < 0 || writes < 0) return undefined
   const target = Math.min(content, writes) + 1
+  const first = firstStepOf(overview, content < target)
+  if (first !== undefined) return { summary: `To survive ${failuresText(target)}`, detail: `first ${first}` }
   const replicas = target + 1
   const { replicationFactorMin: min, replicationFactorMax: max, eligiblePeers, writers } = capacity
   const raisesDefault = content < target && max > 0 && max < replicas
@@ -131,13 +146,6 @@ function adviceOf(
     storing > voters && peersText(storing),
     replicasText(replicas),
   ])
-  const summary = `Surviving ${failuresText(target)} takes ${needs}`
-
-  const down = overview.peers.filter(({ error, ipfsError }) => error !== '' || ipfsError !== '')
-  if (down.length > 0)
-    return { summary, detail: `first bring back ${listOf(down.map(({ peer, peername }) => peername || peer))}` }
-  if (content < target && overview.replicas?.underReplicated)
-    return { summary, detail: 'first repair the pins that are under-replicated' }
   const added = Math.max(0, voters - overview.peers.length, storing - eligiblePeers)
   const lacksWriters = writers !== undefined && writers <= target
   const hasOwnFactor = content < target && content + 1 < defaultReplicas(capacity)
@@ -149,6 +157,7 @@ function adviceOf(
     hasOwnFactor &&
       `raise the pins that have fewer replicas than the default with \`ipfs-cluster-ctl pin edit --replication ${replicas}\``,
   ])
+  const summary = `Surviving ${failuresText(target)} takes ${needs}`
   return { summary, detail: steps || 'wait until all peers have caught up' }
 }
 
