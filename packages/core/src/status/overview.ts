@@ -38,7 +38,7 @@ export interface OverviewDeps extends OwnOverviewDeps, AllocationCheckDeps, Stop
   readonly remote: Pick<RemotePeers, 'overview' | 'id'>
   readonly backupGuard: Pick<BackupGuard, 'nodes' | 'hasPrivateVersions'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'> & { absent(): readonly PeerId[] }
-  readonly capacity: Pick<Capacity, 'own' | 'measure' | 'isFull' | 'members'>
+  readonly capacity: Pick<Capacity, 'space' | 'measure' | 'isFull' | 'members'>
 }
 
 type Reports = ReadonlyMap<PeerId, PeerHealthFacts>

@@ -27,7 +27,7 @@ export interface OwnOverviewDeps {
   readonly identity: OwnIdentity
   readonly tracker: Pick<ControlledTracker, 'work'>
   readonly ipfs: Pick<IpfsPort, 'refusesStrangers'>
-  readonly capacity: Pick<Capacity, 'own' | 'measure'>
+  readonly capacity: Pick<Capacity, 'space' | 'measure'>
   readonly host: Pick<HostInfo, 'dashboards'>
   readonly settings: Pick<ClusterSettings, 'replicationFactorMin' | 'replicationFactorMax'>
   readonly healthFacts?: ((replication: Factors) => Promise<Partial<PeerHealthFacts>>) | undefined
@@ -68,9 +68,9 @@ export class OwnOverview {
     const withTimeout = <T>(call: (to: AbortOptions) => Promise<T>) => within(clock, TIMEOUT_MS, options, call)
     const [ipfsError, measured, work, isLagging] = await Promise.all([
       withTimeout(() => identity.ipfsIdentity()).then(({ error }) => error, errorText),
-      // Prefer the disk informer's measurement, which decides whether the peer is full. It does not exist before the
-      // peer is ready, or if the informer's metric is `reposize`.
-      capacity.own.space ?? withTimeout(() => this.#space.get()).catch(() => undefined),
+      // Prefer the figure that admits uploads. It does not exist before the peer is ready, or if the disk informer's
+      // metric is `reposize`.
+      capacity.space ?? withTimeout(() => this.#space.get()).catch(() => undefined),
       // This reads the disk, whose failure must not hide the other facts.
       this.#work.get().catch(() => undefined),
       status.ready &&

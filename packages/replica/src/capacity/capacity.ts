@@ -102,6 +102,11 @@ export class Capacity {
     return this.#guard.fetchBlock(cid, options)
   }
 
+  /** The space as the admission of uploads sees it. Undefined unless the disk informer keeps it current between uploads. */
+  get space(): Space | undefined {
+    return this.own.space && this.#gauge.space
+  }
+
   /** The bytes that IPFS may still store, recently measured. Zero or negative if it is full, infinite if unknown. */
   room(options: AbortOptions): Promise<number> {
     return this.#gauge.recent(options)

@@ -24,6 +24,7 @@ export interface RoomGaugeDeps extends SpaceDeps {
 /** Tracks how many more bytes IPFS can store for pins: the free space minus the space that is kept in reserve. */
 export class RoomGauge {
   readonly #deps: RoomGaugeDeps
+  #space: Space | undefined
   #room = Number.POSITIVE_INFINITY
   #reserve = 0
   /** Without a known disk, nothing says how many bytes a block takes, so only measurements stop an upload. */
@@ -41,18 +42,25 @@ export class RoomGauge {
   }
 
   /** Records a free-space measurement, such as one made by the disk informer. */
-  update({ used, free, freeOnDisk, reserve }: Space): void {
+  update(space: Space): void {
+    const { used, free, freeOnDisk, reserve } = space
     const { ipfs, clock } = this.#deps
     const limit = ipfs.spaceLimit({ free, freeOnDisk })
     const room = limit === undefined ? Number.POSITIVE_INFINITY : Number(limit - reserve)
     const written = room < this.#room && Number.isFinite(this.#room) ? this.#room - room : 0
     // The limit matters for blocks that IPFS already had, which never show in a measurement.
     this.#unmeasured = Math.min(Math.max(this.#unmeasured - written, 0), this.#writing)
+    this.#space = space
     this.#used = Number(used)
     this.#room = room
     this.#reserve = Number(reserve)
     this.#hasDisk = freeOnDisk !== undefined
     this.#freshUntil = clock.monotonic() + Math.min(Math.max(this.#room / BYTES_PER_MS, MIN_AGE_MS), MAX_AGE_MS)
+  }
+
+  /** The last measurement, with `free` less what uploads have written since. */
+  get space(): Space | undefined {
+    return this.#space && { ...this.#space, free: this.#space.free - BigInt(Math.ceil(this.#unmeasured)) }
   }
 
   /** The available bytes at the last measurement. */

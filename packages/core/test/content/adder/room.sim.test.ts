@@ -53,6 +53,16 @@ async function incremental(dag: Dag, options: Partial<AddOptions> = {}, stopsAt 
   return world.run(collect(cluster.addBlocks(parts(), addOptions({ ...ONE, sizeHint: dag.data.length, ...options }))))
 }
 
+it('the overview has no room for what an upload has just taken', async () => {
+  await start(16)
+  const largest = async () => Number((await world.run(world.first.cluster.overview())).largestPinBytes)
+  const before = await largest()
+  await plain(old)
+  expect(inMib(before - (await largest()))).toBe(12)
+  await measured()
+  expect(inMib(before - (await largest()))).toBe(12)
+})
+
 describe.each([
   ['a plain', plain],
   ['an incremental', incremental],
