@@ -3,6 +3,8 @@ export interface PinRow {
   readonly name: string
   /** Its own name, and those of the named pins that have it as a version. */
   readonly names: readonly string[]
+  /** Shown if the pin has no name. */
+  readonly fileName?: string | undefined
   readonly created: bigint | undefined
   /** Orders the pins of a name, for which `created` is too coarse. */
   readonly addedAt: number

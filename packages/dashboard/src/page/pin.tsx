@@ -206,7 +206,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
       {back}
       <div class="heading">
         <div class="what">
-          <h1>{name || short(cid, 14, 8)}</h1>
+          <h1>{name || (pin && pinMarks(pin).fileName) || short(cid, 14, 8)}</h1>
           <span class="mono">
             {cid} <CopyButton text={cid} name={t.copyCid} />
           </span>

@@ -134,7 +134,7 @@ const Cells = ({
   const summary = info && replicaStatusOf(info, inMaintenance)
   const size = info?.size ?? row.size
   const date = kind === 'version' && row.date > 0 ? dateTime(row.date) : ''
-  const text = (kind === 'version' ? date : line.name) || short(row.cid, 14, 8)
+  const text = (kind === 'version' ? date : line.name || row.fileName) || short(row.cid, 14, 8)
   const name = kind === 'version' ? pinTexts.list.version(line.name, text) : text
   const choices = pins.map((each) => choiceOf(each, line.name))
   const ticked = choices.filter((each) => selected.value.has(keyOf(each))).length
@@ -168,7 +168,7 @@ const Cells = ({
             <Icon name="down" />
           </button>
         ) : (
-          line.name !== '' && <small class="mono">{short(row.cid, 14, 8)}</small>
+          (line.name || row.fileName) && <small class="mono">{short(row.cid, 14, 8)}</small>
         )}
         {kind === 'pin' && row.date > 0 && <small class="age">{ago(row.date)}</small>}
       </span>
