@@ -396,7 +396,7 @@ export {
   TrackerStatus,
 } from './status.ts'
 export { decodeLossy, decodeText, notUtf8, Utf8Stream } from './text.ts'
-export { formatTime, isUnsetTime, millisOf, nanosOf, parseTime, parseTypedTime } from './time.ts'
+export { formatExpiry, formatTime, isUnsetTime, millisOf, nanosOf, parseTime, parseTypedTime } from './time.ts'
 export { jsonReplacer, withToJson } from './to-json.ts'
 export type { VerifyOptions } from './verify.ts'
 export { dateOf, lastRunOf, termsOf, versionAt } from './versions.ts'

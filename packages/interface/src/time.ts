@@ -46,6 +46,15 @@ export const formatTime = (time: UnixNanos | undefined): string => {
   return lastTimeText
 }
 
+/** Formats the option `expireAt` of a caller. Throws TypeError for a Date or a number, which JavaScript lets through. */
+export function formatExpiry(expireAt: UnixNanos | undefined): string | undefined {
+  if (expireAt === undefined) return undefined
+  if (typeof expireAt === 'bigint') return formatTime(expireAt)
+  throw new TypeError(
+    `expireAt is ${JSON.stringify(expireAt)}, but must be a bigint of Unix nanoseconds. For a Date, pass BigInt(date.getTime()) * 1_000_000n`,
+  )
+}
+
 const textOf = (time: UnixNanos): string => {
   if (time < FIRST) return textOf(FIRST)
   if (time > LAST) return textOf(LAST)

@@ -50,6 +50,26 @@ it('an awaited call throws if one of its results has failed, which an iteration 
   expect(await Array.fromAsync(edit())).toHaveLength(2)
 })
 
+it('an awaitable call has catch and finally, which share its one request', async () => {
+  const { client, sent } = answering({ cid: CID, change: 'keep', error: 'it is full' })
+  const call = client.editPins({ cids: [CID] }, { name: 'a' })
+  expect(await call.catch(String)).toContain('it is full')
+  await expect(call.finally(() => sent.push('ended'))).rejects.toThrow('it is full')
+  expect(sent).toEqual(['POST /bulk/edit', 'ended'])
+})
+
+it('a Date as expireAt is refused with the fix', async () => {
+  const { client } = answering()
+  // The cast stands for a JavaScript program.
+  const options = { expireAt: new Date() as never }
+  for (const call of [
+    async () => await client.upload(new Uint8Array(1), options),
+    async () => await client.pin(CID, options),
+    async () => await client.editPins({ cids: [CID] }, options),
+  ])
+    await expect(call).rejects.toThrow(/^expireAt is .* pass BigInt\(date.getTime/)
+})
+
 it('a stream that only reads is not consumed by being awaited', async () => {
   const { client, sent } = answering()
   await Promise.resolve(client.peers())

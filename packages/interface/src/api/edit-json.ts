@@ -1,7 +1,7 @@
 import type * as z from 'zod'
 import type { UnixNanos } from '../pin.ts'
 import type { PinEdit, PinSelection } from '../pin-edit.ts'
-import { formatTime } from '../time.ts'
+import { formatExpiry, formatTime } from '../time.ts'
 import type { BodyZod } from './body-schema.ts'
 
 /** The body of `POST /bulk/edit`. */
@@ -51,7 +51,7 @@ export const editJson = (
   set: {
     replication_factor_min: replicationFactorMin,
     replication_factor_max: replicationFactorMax,
-    expire_at: expireAt === null ? null : timeJson(expireAt),
+    expire_at: expireAt === null ? null : formatExpiry(expireAt),
     origins: origins?.slice(),
     ...others,
   },

@@ -6,7 +6,7 @@ import { ROUTES } from '@cluster/interface/api'
 import { RestError } from './rest-error.ts'
 
 /** Iterate over the results as they come, or await all of them. Awaiting throws if any of them has an `error`. */
-export interface Results<T> extends AsyncIterable<T>, PromiseLike<readonly T[]> {}
+export interface Results<T> extends AsyncIterable<T>, Pick<Promise<readonly T[]>, 'then' | 'catch' | 'finally'> {}
 
 /** The methods of `Calls`, with results that can only be iterated. */
 export type Iterated<Calls> = {
@@ -34,11 +34,14 @@ async function allOf<T>(name: string, items: AsyncIterable<T>): Promise<readonly
 
 function awaitable<T>(name: string, items: AsyncIterable<T>): Results<T> {
   let all: Promise<readonly T[]> | undefined
-  const then: Results<T>['then'] = (onResults, onError) => {
+  const started = (): Promise<readonly T[]> => {
     all ??= allOf(name, items)
-    return all.then(onResults, onError)
+    return all
   }
-  return Object.assign(items, { then })
+  const then: Results<T>['then'] = (onResults, onError) => started().then(onResults, onError)
+  const caught: Results<T>['catch'] = (onError) => started().catch(onError)
+  const settled: Results<T>['finally'] = (onEnd) => started().finally(onEnd)
+  return Object.assign(items, { then, catch: caught, finally: settled })
 }
 
 const isStream = (value: unknown): value is AsyncIterable<unknown> => isObject(value) && Symbol.asyncIterator in value

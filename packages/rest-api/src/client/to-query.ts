@@ -1,5 +1,5 @@
 import type { AddOptions, PinOptions } from '@cluster/interface'
-import { formatTime, rejectUnknownPinOptions } from '@cluster/interface'
+import { formatExpiry, rejectUnknownPinOptions } from '@cluster/interface'
 import type { Route } from '@cluster/interface/api'
 import { isOption, type Option } from '@cluster/interface/api'
 import { METADATA_FORMAT, VERSION_SUFFIX } from '../contract/part-name.ts'
@@ -40,7 +40,7 @@ const pinEntries = (options: Partial<PinOptions>): readonly Entry[] => [
   ['replication-max', options.replicationFactorMax],
   ['shard-size', options.shardSize || undefined],
   ['user-allocations', options.userAllocations?.join()],
-  ['expire-at', options.expireAt === undefined ? undefined : formatTime(options.expireAt)],
+  ['expire-at', formatExpiry(options.expireAt)],
   ['pin-update', options.pinUpdate],
   ['origins', options.origins?.join()],
   ...metadataEntries(options.metadata),

@@ -1,4 +1,4 @@
-import { type BulkChange, formatTime, type Pin, type PinOptions, PinType } from '@cluster/interface'
+import { type BulkChange, formatExpiry, type Pin, type PinOptions, PinType } from '@cluster/interface'
 import { s } from '@cluster/interface/api'
 
 /** A pin or unpin of the CID that the peer resolves `path` to: `/ipfs/…`, `/ipns/…` or `/ipld/…`. */
@@ -57,7 +57,7 @@ const optionsJson = (options: Partial<PinOptions>) => ({
   replication_factor_max: options.replicationFactorMax || undefined,
   shard_size: options.shardSize ? String(options.shardSize) : undefined,
   user_allocations: unlessEmpty(options.userAllocations),
-  expire_at: options.expireAt === undefined ? undefined : formatTime(options.expireAt),
+  expire_at: formatExpiry(options.expireAt),
   metadata: unlessEmpty(options.metadata),
   pin_update: options.pinUpdate,
   origins: unlessEmpty(options.origins),
