@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { needs } from '@cluster/testkit'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { ignoreRulesOf } from '../src/ignore-rules.ts'
 import { type SiteFiles, siteFiles } from '../src/publish/site-files.ts'
 
@@ -62,13 +62,39 @@ it('.git and .env are never published', async () => {
   const root = folderWith(...FILES)
   const { files } = await published(root, { ...PLAIN, hidden: true })
   expect(files).toEqual(['.htaccess', '.well-known/security.txt', 'index.html'])
-  for (const name of ['.git/', '.env']) expect(() => siteFiles(join(root, name), PLAIN)).toThrow('never published')
+  for (const name of ['.git/', '.git/config', '.env'])
+    expect(() => siteFiles(join(root, name), { ...PLAIN, hidden: true })).toThrow('never published')
 })
 
 it.each(['.output', '.output/', '.output/.', 'link', 'link/'])('%s stands for the directory', async (given) => {
   const root = folderWith('.output/index.html')
   symlinkSync('.output', join(root, 'link'))
   expect((await published(`${root}/${given}`)).files).toEqual(['index.html'])
+})
+
+it.each(['.ssh', '.ssh/id', '.npmrc', '.config/gh', 'link', 'link/id'])('%s needs --hidden', async (given) => {
+  const root = linked(folderWith('.ssh/id', '.npmrc', '.config/gh/hosts.yml'), { link: '.ssh' })
+  expect(() => siteFiles(join(root, given), PLAIN)).toThrow('publish it with --hidden')
+  expect((await published(join(root, given), { ...PLAIN, hidden: true })).files).toHaveLength(1)
+})
+
+it.each([
+  ['.output/public', 'index.html'],
+  ['docs/.vitepress/dist', '404.html'],
+  ['.well-known', 'security.txt'],
+])('%s with %s needs no consent', async (directory, file) => {
+  const root = folderWith(`${directory}/${file}`, `${directory}/.npmrc`)
+  expect((await published(join(root, directory))).files).toEqual([file])
+})
+
+it('a hidden directory counts unless it is above the working directory', () => {
+  const root = realpathSync(folderWith('.ci/job/a.pdf'))
+  const cwd = vi.spyOn(process, 'cwd').mockReturnValue(join(root, '.ci/job'))
+  onTestFinished(() => cwd.mockRestore())
+  expect(siteFiles(join(root, '.ci/job/a.pdf'), PLAIN).bytes).toBe(13)
+  expect(() => siteFiles(join(root, '.ci'), PLAIN)).toThrow('--hidden')
+  cwd.mockReturnValue(join(root, '.ci'))
+  expect(() => siteFiles(join(root, '.ci/job/a.pdf'), PLAIN)).toThrow('--hidden')
 })
 
 it('only a directory can lack an index.html, also because of a rule', () => {

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
@@ -74,27 +74,49 @@ it('without publish, the content is stored, and the gateway does not serve it', 
   expect((await openLink(`http://localhost:${port}/ipfs/${uploaded.cid}`)).status).toBe(404)
 })
 
-it.each([10, LARGE_BYTES])('a folder of %i bytes gets the CID of add -r, and no secret is published', async (size) => {
+it('a pin has the name of its file as a mark, and no name that would make it a version', async () => {
+  const folder = await folderOf('named', { 'notes.txt': 'my notes' })
+  const { cid } = await client.upload(join(folder, 'notes.txt'), { metadata: { by: 'me' } })
+  expect(await client.allocation(cid)).toMatchObject({ name: '', metadata: { 'pin-file-name': 'notes.txt', by: 'me' } })
+})
+
+it.each([10, LARGE_BYTES])('a folder of %i bytes is stored like add -r, and published like publish', async (size) => {
   const data = randomBytes(size)
-  const folder = await folderOf(`site${size}`, { 'index.html': '<h1>Hi</h1>', 'a/data': data, '.nojekyll': 'hidden' })
+  const files = { 'index.html': '<h1>Hi</h1>', 'a/data': data, '.nojekyll': 'hidden', '.well-known/a': 'known' }
+  const folder = await folderOf(`.output/site${size}`, { ...files, '.env': 'secret' })
   await mkdir(join(folder, 'empty'))
-  await symlink('a/data', join(folder, 'link'))
-  const { cid, url, skipped } = await client.upload(folder, { publish: true })
-  expect(cid).toBe(await ctl('add', '-r', '-Q', '--only-hash', folder))
-  expect(skipped).toEqual([expect.stringMatching(/\/\.nojekyll$/)])
+  await symlink(join(folder, 'a/data'), join(folder, 'link'))
+  expect((await client.upload(folder)).cid).toBe(await ctl('add', '-r', '-Q', '--only-hash', folder))
+  const { url, skipped } = await client.upload(folder, { publish: true })
+  expect(skipped.map((path) => basename(path))).toEqual(['.env', '.nojekyll'])
   await expectFile(url, '<h1>Hi</h1>')
   await expectFile(`${url}a/data`, data)
+  await expectFile(`${url}link`, data)
+  await expectFile(`${url}.well-known/a`, 'known')
   const whole = await client.upload(folder, { publish: true, hidden: true })
   await expectFile(`${whole.url}.nojekyll`, 'hidden')
+  expect((await openLink(`${whole.url}.env`)).status).toBe(404)
+})
 
-  await writeFile(join(folder, '.env'), randomBytes(size))
+it('what publish refuses is not even pinned', async () => {
+  const files = { '.git/config': 'a', '.env': 'b', '.ssh/id': 'c', '.npmrc': 'd', 'hidden/.a': 'e', 'site/a': 'f' }
+  const folder = await folderOf('refused', files)
+  await mkdir(join(folder, 'empty'))
+  await symlink('.env', join(folder, 'settings.txt'))
+  await symlink(join(folder, '.npmrc'), join(folder, 'site/link'))
   const pins = () => Array.fromAsync(client.allocations(PinType.all), (pin) => pin.cid)
   const before = await pins()
-  await symlink('.env', join(folder, 'settings.txt'))
-  for (const path of [folder, join(folder, '.env'), join(folder, 'settings.txt')])
-    await expect(client.upload(path, { publish: true, hidden: true })).rejects.toMatchObject({
-      code: 'PUBLISH_REFUSED',
-    })
+  for (const [paths, code, why] of [
+    [['.git/config', '.env', 'settings.txt'], 'PUBLISH_REFUSED', 'may hold secrets'],
+    [['.ssh', '.ssh/id', '.npmrc'], 'HIDDEN_ENTRIES', 'hidden: true'],
+    [['empty', 'hidden'], 'PUBLISH_REFUSED', 'has no content'],
+    [['site'], 'PUBLISH_REFUSED', 'outside the directory'],
+  ] as const)
+    for (const path of paths)
+      await expect(client.upload(join(folder, path), { publish: true }), path).rejects.toMatchObject({
+        code,
+        message: expect.stringContaining(why),
+      })
   expect(await pins()).toEqual(before)
 })
 

@@ -89,12 +89,6 @@ export function checkRuleFiles({ entries, redirects, headers, read }: Directory)
   }
 }
 
-export const problemsText = (problems: RuleCheck['problems']): string =>
-  listed(
-    Array.from(problems, ([path, why]) => `${quoted(path)} ${why}`),
-    '; ',
-  )
-
 /** Call this before content is published by its CID. */
 export function refuseHiddenByRules({ hiddenByRules }: Pick<RuleCheck, 'hiddenByRules'>): void {
   if (hiddenByRules.length > 0)

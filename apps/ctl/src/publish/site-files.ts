@@ -1,9 +1,9 @@
 /** The files that `publish` uploads, and what it says about the others. */
 
-import { closeSync, lstatSync, openSync, readSync, statSync } from 'node:fs'
+import { closeSync, openSync, readSync, statSync } from 'node:fs'
 import { basename, dirname, join, posix } from 'node:path'
-import { fileContent, nativePath } from '@cluster/importer/disk'
-import { type AddSource, errorText, privacyOf } from '@cluster/interface'
+import { nativePath, problemsText, readSite, type Selection, type Site, type SiteEntry } from '@cluster/importer/disk'
+import { type AddSource, errorText } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import { skippedText } from '../commands/upload-command.ts'
 import { countOf } from '../format/human.ts'
@@ -14,12 +14,10 @@ import {
   type Directory,
   HEADERS,
   listed,
-  problemsText,
   REDIRECTS,
   RULE_BYTES_MAX,
   type RuleCheck,
 } from './rule-files.ts'
-import { realPathOf, type Selection, type SiteEntries, type SiteEntry, siteEntries } from './site-entries.ts'
 
 const INDEX = 'index.html'
 /** A generator writes all links in one style, so a sample of the pages shows it. */
@@ -37,15 +35,6 @@ export interface SiteFiles extends Pick<RuleCheck, 'siteOnly' | 'hiddenByRules'>
 }
 
 const fileAt = (entries: readonly SiteEntry[], wanted: string) => entries.find(({ path }) => path === wanted)?.file
-
-function resolved(given: string): string {
-  try {
-    return realPathOf(given)
-  } catch (err) {
-    const isMissing = err instanceof Error && 'code' in err && err.code === 'ENOENT'
-    throw new ClientError(`reading ${quoted(given)}`, isMissing ? 'no such file or directory' : errorText(err))
-  }
-}
 
 function readPart(source: string, length: number): Buffer {
   const buffer = Buffer.alloc(length)
@@ -92,7 +81,7 @@ function netlifyWarnings(root: string): string[] {
   })
 }
 
-function* notesOf({ entries, skipped }: SiteEntries, hasHomeRule: boolean): Iterable<string> {
+function* notesOf({ entries, skipped }: Site, hasHomeRule: boolean): Iterable<string> {
   const names = (paths: readonly string[]) => listed(paths.map(quoted), ', ')
   if (skipped.hidden.length > 0) yield `${skippedText(skipped.hidden.length)} to publish ${names(skipped.hidden)}`
   if (skipped.private.length > 0)
@@ -124,35 +113,16 @@ function cidWarnings(entries: readonly SiteEntry[]): Pick<SiteFiles, 'siteOnly' 
   }
 }
 
-/** A build that is still running may have put a link in the place of a file, or of one of its directories. */
-async function* checkedContent(source: string): AsyncIterable<Uint8Array> {
-  const stats = resolved(source) === source ? lstatSync(nativePath(source)) : undefined
-  if (!stats?.isFile())
-    throw new ClientError(
-      '',
-      `${quoted(source)} was replaced during the upload. Fix: run the command again when nothing is writing to it`,
-    )
-  yield* fileContent(source, stats.size)
-}
-
-/** Throws ClientError unless all that is selected of the file or directory `given` can be published. */
+/** Throws unless all that is selected of the file or directory `given` can be published. */
 export function siteFiles(given: string, selection: Selection): SiteFiles {
-  const root = resolved(given)
-  if ([given, root].some((each) => privacyOf(basename(each)) === 'secret'))
-    throw new ClientError('', `${quoted(given)} may hold secrets, and is never published`)
-  const site = siteEntries(root, selection)
-  const { entries, problems } = site
+  const site = readSite(given, selection)
+  const { root, entries, bytes } = site
   const rules = checkRuleFiles(directoryOf(entries))
-  for (const [path, why] of rules.problems) problems.set(path, why)
-  if (problems.has('')) throw new ClientError('', `${quoted(given)} ${problems.get('')}`)
-  if (problems.size > 0)
+  if (rules.problems.size > 0)
     throw new ClientError(
       '',
-      `nothing was published: ${problemsText(problems)}. Fix: correct each entry, or leave it out with --ignore /PATH`,
+      `nothing was published: ${problemsText(rules.problems)}. Fix: correct each entry, or leave it out with --ignore /PATH`,
     )
-  const bytes = entries.reduce((sum, { file }) => sum + (file?.size ?? 0), 0)
-  // With --keep 1, the output of a failed build would release the only good version.
-  if (bytes === 0) throw new ClientError('', `${quoted(root)} has no content to publish`)
   const { siteOnly, hostOnly } = cidWarnings(entries)
   return {
     bytes,
@@ -160,11 +130,6 @@ export function siteFiles(given: string, selection: Selection): SiteFiles {
     siteOnly: [...siteOnly, ...rules.siteOnly],
     hiddenByRules: rules.hiddenByRules,
     hostOnly,
-    async *sources() {
-      for (const { path: inSite, file } of entries) {
-        const path = posix.join(basename(root), inSite)
-        yield file ? { type: 'file', path, content: checkedContent(file.source) } : { type: 'directory', path }
-      }
-    },
+    sources: () => site.sources(basename(root)),
   }
 }

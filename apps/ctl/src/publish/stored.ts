@@ -1,21 +1,14 @@
 /** Finds the stored content that `publish --stored` names. The peer checks it for private files. */
 
 import { posix } from 'node:path'
+import { problemsText } from '@cluster/importer/disk'
 import { type CidText, type ContentEntry, type GatewayInfo, LEVELS_MAX, privacyOf } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
 import { fileNameOf, objectArgument, requireObject } from '../objects.ts'
 import { quoted, resolveContent } from '../pin-names.ts'
 import { unlessGone } from '../unless-gone.ts'
-import {
-  checkRuleFiles,
-  type Directory,
-  HEADERS,
-  problemsText,
-  REDIRECTS,
-  RULE_BYTES_MAX,
-  type RuleCheck,
-} from './rule-files.ts'
+import { checkRuleFiles, type Directory, HEADERS, REDIRECTS, RULE_BYTES_MAX, type RuleCheck } from './rule-files.ts'
 import { requireContentCheck } from './sites.ts'
 
 export interface StoredContent {

@@ -1,7 +1,9 @@
 /** Reads the files of an upload from the local disk, for ctl and the client for Node. */
 
 export { FileChangedError, fileContent, type ReadOptions, readLarge, sourceOf } from './read.ts'
-export { sizeHintsOf, sizesOf } from './size-hints.ts'
+export { problemsText, readSite, type Site } from './site.ts'
+export { type Selection, type SiteEntry, SiteError } from './site-entries.ts'
+export { sizeHintsFor, sizeHintsOf, sizesOf } from './size-hints.ts'
 export {
   type Entry,
   errnoOf,

@@ -22,14 +22,13 @@ export function* sizesOf(paths: readonly string[], options: WalkOptions): Iterab
  * early. Returns none if the size is negligible, or if a file is unreadable, which the
  * upload will report later.
  */
-export async function sizeHintsOf(
-  paths: readonly string[],
-  options: WalkOptions,
+export function sizeHintsFor(
+  sized: Iterable<SizedFile>,
   { format, chunker }: Pick<AddOptions, 'format' | 'chunker'>,
-): Promise<Pick<AddOptions, 'sizeHint' | 'distinctSize'>> {
+): Pick<AddOptions, 'sizeHint' | 'distinctSize'> {
   const files: SizedFile[] = []
   try {
-    for (const file of sizesOf(paths, options)) if (files.push(file) >= ENTRIES_MAX) break
+    for (const file of sized) if (files.push(file) >= ENTRIES_MAX) break
     const sizeHint = files.reduce((sum, { size }) => sum + size, 0)
     if (sizeHint < HINT_FROM) return {}
     return { sizeHint, distinctSize: format === 'car' ? undefined : distinctSizeOf(files, chunker) }
@@ -37,3 +36,10 @@ export async function sizeHintsOf(
     return {}
   }
 }
+
+/** The size hints for adding local paths. */
+export const sizeHintsOf = async (
+  paths: readonly string[],
+  options: WalkOptions,
+  add: Pick<AddOptions, 'format' | 'chunker'>,
+): Promise<Pick<AddOptions, 'sizeHint' | 'distinctSize'>> => sizeHintsFor(sizesOf(paths, options), add)

@@ -1,6 +1,6 @@
 /** `upload`: one call from a file or a folder to its CID and its URL. */
 
-import type { AddedOutput, AddInput, AddOptions, CidText } from '@cluster/interface'
+import { type AddedOutput, type AddInput, type AddOptions, type CidText, PinKey } from '@cluster/interface'
 import type { UploadOptions } from './plain-upload.ts'
 import { RestError } from './rest-error.ts'
 
@@ -28,7 +28,7 @@ export interface Uploaded {
   readonly cid: CidText
   /** Set with `publish`. */
   readonly url?: string
-  /** The paths of the hidden entries that were left out of a folder. A directory counts once. */
+  /** The paths of the hidden and secret entries that were left out of a folder. A directory counts once. */
   readonly skipped: readonly string[]
 }
 
@@ -41,7 +41,9 @@ export interface UploadCalls {
   upload(source: UploadSource, settings?: UploadSettings): Promise<Uploaded>
 }
 
-interface Content {
+export interface Content {
+  /** Of the file or folder. Empty if it has none. */
+  readonly name: string
   readonly input: AddInput
   readonly sizes: Partial<Pick<AddOptions, 'sizeHint' | 'distinctSize'>>
   /** Complete once `input` has been read. */
@@ -67,7 +69,7 @@ function inMemory(source: Exclude<UploadSource, string | URL>, name = ''): Conte
   // A slash would make a directory of the file.
   const path = (own || name).split('/').at(-1) ?? ''
   const sizeHint = 'size' in source ? source.size : source.byteLength
-  return { input: { path, content: source }, sizes: { sizeHint }, skipped: [] }
+  return { name: path, input: { path, content: source }, sizes: { sizeHint }, skipped: [] }
 }
 
 type Send = (
@@ -83,12 +85,18 @@ export function uploadCalls(send: Send, readPath: PathReader): UploadCalls {
     for (const [name, value] of Object.entries({ publish, hidden: add.hidden ?? false }))
       if (typeof value !== 'boolean')
         throw new TypeError(`${name} is ${JSON.stringify(value)}, but must be true or false`)
-    const { input, sizes, skipped } =
+    const { name, input, sizes, skipped } =
       typeof source === 'string' || source instanceof URL
         ? await readPath(source, { hidden: add.hidden ?? false, publish })
         : inMemory(source, add.name)
+    // A name of the pin would also select it, in place of an earlier pin of that name.
+    const metadata = { ...(name !== '' && { [PinKey.fileName]: name.toWellFormed() }), ...add.metadata }
     let root: AddedOutput | undefined
-    for await (const output of send(input, { ...add, ...sizes }, { publish, signal, isIncremental, onProgress }))
+    for await (const output of send(
+      input,
+      { ...add, ...sizes, metadata },
+      { publish, signal, isIncremental, onProgress },
+    ))
       if (output.cid !== undefined) root = output
     const { cid, url, singleCopy } = root ?? {}
     if (cid === undefined) throw new RestError(502, 'the peer has not reported a CID')

@@ -5,20 +5,32 @@
 
 import { lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
-import type { Ignores } from '@cluster/importer/disk'
-import { nativePath } from '@cluster/importer/disk'
-import { decodeFileName, errorText, privacyOf } from '@cluster/interface'
-import { ClientError } from '../client-error.ts'
-import { quoted } from '../pin-names.ts'
+import { decodeFileName, errorText, escapeForTerminal, privacyOf } from '@cluster/interface'
+import { type Ignores, nativePath } from './walk.ts'
 
 /** The gateway refuses longer paths. */
 const DEPTH_MAX = 256
 /** A few links to directories with further links can stand for billions of files. Small sites may grow further. */
 const GROWTH = { factor: 20, entries: 100_000, bytes: 2 ** 30 }
 
+type Refusal = 'PUBLISH_REFUSED' | 'HIDDEN_ENTRIES'
+
+/** A path cannot be published. The code is the one with which a peer refuses such content. */
+export class SiteError extends Error {
+  readonly code: Refusal
+
+  constructor(message: string, code: Refusal = 'PUBLISH_REFUSED') {
+    super(message)
+    this.code = code
+  }
+}
+
+export const quoted = (path: string): string => escapeForTerminal(JSON.stringify(path))
+
 export interface Selection {
   readonly hidden: boolean
-  readonly ignores: Ignores
+  /** The rules of ctl's `--ignore`, which errors then suggest. */
+  readonly ignores?: Ignores
 }
 
 export interface SiteEntry {
@@ -63,7 +75,7 @@ function scan(root: string, { hidden, ignores }: Selection, { skipped, problems 
     for (const name of names) {
       const path = below(directory, name)
       const matched = leadsToDirectory(join(root, path)) ? `${path}/` : path
-      if (ignores(matched)) continue
+      if (ignores?.(matched)) continue
       const privacy = privacyOf(matched)
       if (privacy === 'secret') skipped.private.push(path)
       else if (privacy === 'hidden' && !hidden) skipped.hidden.push(path)
@@ -105,7 +117,7 @@ function linkTargets(root: string, found: Map<string, Found>, { problems }: Site
   return targets
 }
 
-/** `root` is the real path of a file or a directory. Throws ClientError if links multiply the content beyond a limit. */
+/** `root` is the real path of a file or a directory. Throws SiteError if links multiply the content beyond a limit. */
 export function siteEntries(root: string, selection: Selection): SiteEntries {
   const site: SiteEntries = { entries: [], skipped: { hidden: [], private: [] }, problems: new Map() }
   const found = scan(root, selection, site)
@@ -114,14 +126,14 @@ export function siteEntries(root: string, selection: Selection): SiteEntries {
   let entriesLeft = Math.max(GROWTH.entries, GROWTH.factor * found.size)
   let bytesLeft = Math.max(GROWTH.bytes, GROWTH.factor * bytes)
   const ancestors = new Set<string>()
-  const isIgnored = (path: string, type: string) => selection.ignores(type === 'file' ? path : `${path}/`)
+  const leaveOut = selection.ignores ? 'leave them out with --ignore' : 'remove them'
+  const isIgnored = (path: string, type: string) => selection.ignores?.(type === 'file' ? path : `${path}/`)
   /** Puts the entry `own` of the directory at `path` in the site. `via` is the last link on the way there. */
   const place = (path: string, own: string, via: string | undefined): void => {
     const link = targets.has(own) ? own : via
     if (--entriesLeft < 0 || bytesLeft < 0)
-      throw new ClientError(
-        '',
-        `links make the site more than ${GROWTH.factor} times as large as its directory, at ${quoted(path)}. Fix: replace them with rules in _redirects, or leave them out with --ignore`,
+      throw new SiteError(
+        `links make the site more than ${GROWTH.factor} times as large as its directory, at ${quoted(path)}. Fix: replace them with rules in _redirects, or ${leaveOut}`,
       )
     const real = targets.get(own) ?? own
     const entry = found.get(real)
