@@ -129,6 +129,8 @@ function restAttempt(
     since: firstIndex,
     force: true,
     key: KEY,
+    peers: peer.id,
+    factors: 1,
     ...(resource === 'sites' && { name, host: method === 'POST' ? `www.${host}` : host, account: 'victim' }),
   }
   const search = query.flatMap(({ name }) => (name in parameters ? [`${name}=${parameters[name]}`] : []))
