@@ -134,10 +134,17 @@ describe('with three peers', () => {
     const leader = await leaderOf(cluster.peers)
     const keys = Array.from({ length: 8 }, (_, n) => `failover/${n}`)
     let killed: Promise<void> | undefined
+    const race = (key: string) => Promise.all(WRITERS.map((writer) => contend(writer, key)))
+    /** The first races may all be decided in one batch, so one more starts as the leader dies. */
+    const killLeader = () => {
+      keys.push('failover/last')
+      started.push(race('failover/last'))
+      return leader.kill()
+    }
     /** A writer tries again until it has a verdict. If it is in doubt, it may then lose to its own object. */
-    const contend = async (writer: number, key: string) => {
+    const contend = async (writer: number, key: string): Promise<{ verdict: Verdict; wasInDoubt: boolean }> => {
       let verdict = await claim(writer, key)
-      if (verdict === 'won') killed ??= leader.kill()
+      if (verdict === 'won') killed ??= killLeader()
       if (verdict !== 'unknown') return { verdict, wasInDoubt: false }
       await killed
       await within(60_000, running(), async () => {
@@ -146,7 +153,10 @@ describe('with three peers', () => {
       })
       return { verdict, wasInDoubt: true }
     }
-    const races = await Promise.all(keys.map((key) => Promise.all(WRITERS.map((writer) => contend(writer, key)))))
+    const started = keys.map(race)
+    await Promise.all(started)
+    // By now, the list has the last race too.
+    const races = await Promise.all(started)
     await killed
 
     expect(races.flat(), 'the kill has interrupted a write').toContainEqual(
