@@ -368,7 +368,7 @@ it.each([[[]], [['--recursive']]])('ls %j names what the peer cannot read, and l
 it('get --format tar does not accept an archive with unreadable entries', async () => {
   const { get, downloads } = await serve(...TREE)
   await get('--format', 'tar')
-  expect(downloads).toEqual([undefined])
+  expect(downloads).toEqual([{ name: undefined, skipsUnreadable: undefined }])
 })
 
 const stored = (mode: number, secs: number) => ({ mode, mtime: new Date(secs * 1000) })
