@@ -89,7 +89,7 @@ function rightsOf(wanted: Wanted): Pick<TokenRecord, 'scopes' | 'maxBytes' | 'ma
   return { scopes }
 }
 
-/** The scopes with which an upload token's one upload runs. Whoever publishes content can read it from a gateway. */
+/** The scopes with which an upload token's one upload runs. A publisher can read its content from a gateway. */
 export const scopesOfUpload = (mayPublish = false): readonly Scope[] => (mayPublish ? ['add', 'read'] : ['add'])
 
 function ancestorsBelow({ id, scopes, ancestors = [] }: TokenRecord, wanted: Wanted): readonly string[] {

@@ -68,7 +68,7 @@ export class OwnOverview {
     const withTimeout = <T>(call: (to: AbortOptions) => Promise<T>) => within(clock, TIMEOUT_MS, options, call)
     const [ipfsError, measured, work, isLagging] = await Promise.all([
       withTimeout(() => identity.ipfsIdentity()).then(({ error }) => error, errorText),
-      // Prefer the figure that admits uploads. It does not exist before the peer is ready, or if the disk informer's
+      // Prefer the free space that admits uploads. It is unknown before the peer is ready, or if the disk informer's
       // metric is `reposize`.
       capacity.space ?? withTimeout(() => this.#space.get()).catch(() => undefined),
       // This reads the disk, whose failure must not hide the other facts.

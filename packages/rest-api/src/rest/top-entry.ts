@@ -2,7 +2,7 @@
 const NAME_BYTES_MAX = 255
 
 /**
- * The name under which an archive called `filename` unpacks, or undefined if that leaves none. Whoever writes a link
+ * The name under which an archive called `filename` unpacks, or undefined if that leaves none. A link's author
  * chooses it, so it must be one entry of the current directory on every system.
  */
 export function topEntryOf(filename = ''): string | undefined {
