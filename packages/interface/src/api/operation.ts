@@ -1,4 +1,4 @@
-/** How an operation is declared (docs/internals/architecture.md#operations). */
+/** How an operation is declared (docs/internals/architecture.md#api-operations). */
 
 import type { AddedOutput } from '../ports.ts'
 import type { Access } from './access.ts'
