@@ -15,8 +15,8 @@ import { storedLines } from './stored-lines.ts'
 type Context = Pick<ConsensusContext, 'self' | 'settings' | 'clock' | 'logger'>
 
 /**
- * The list of docs/reference/data-formats.md#migrations. Each step recognizes its data by the files, and can be repeated
- * after a crash. A stored step number would not do: after a downgrade, the last release writes its own files again.
+ * Each step recognizes its data by the files, and can be repeated after a crash. A stored step number would not do:
+ * after a downgrade, the last release writes its own files again.
  */
 const MIGRATIONS: Record<number, (folder: DataFolder, context: Context) => Promise<void>> = {
   1: backUpEarlyFormats,
