@@ -12,7 +12,7 @@ const MIN_SHARING_COMMANDS = 3
 const NOTES = Object.entries({
   'Peer arguments': /^A peer is given by .*\n?/m,
   'Check results': /^Each line starts with PASS.*\n?/m,
-  'Background operations': /^The operation runs in the cluster, (?:.+\n?)+/m,
+  'Background moves': /^The pins move in the background, (?:.+\n?)+/m,
 })
 
 const oneLine = (text: string): string => text.trim().replace(/\s+/g, ' ')

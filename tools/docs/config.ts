@@ -22,7 +22,7 @@ export function configPage(): string {
 closest known key. Some keys exist only for compatibility with Go and have no effect. \`ipfs-cluster-service doctor\` validates
 the file and reports any of those that you have changed.
 
-Durations are strings such as \`"1m30s"\`, \`"200ms"\` or \`"7d"\`; Go and release 1.1 do not read days. The default column shows what \`init\` writes, followed by the value used
+Durations are strings such as \`"1m30s"\`, \`"200ms"\` or \`"7d"\`; Go does not read days. The default column shows what \`init\` writes, followed by the value used
 when the key is omitted, if that differs. An omitted key never deletes, reveals or trusts more than the value from \`init\`. Relative paths are resolved against the configuration directory.
 
 Every key can be overridden by an environment variable. Its name is the section's prefix followed by the key in upper case

@@ -3,10 +3,10 @@ import { ClientError } from './client-error.ts'
 import { escapeStrings } from './format/escape.ts'
 import { StatusLine } from './status-line.ts'
 
-export const WATCH_HELP = `The operation runs in the cluster, and this command only follows its progress: Ctrl-C and
---timeout stop the command, not the operation. It is safe to run the command again to
-resume watching. If the operation stalls, the command prints the cause and the fix, and
-keeps waiting. The exit code is 0 only when the operation is complete.`
+export const WATCH_HELP = `The pins move in the background, and this command only follows their progress: Ctrl-C and
+--timeout stop the command, not the moves. It is safe to run the command again to resume
+watching. If the work stalls, the command prints the cause and the fix, and keeps waiting.
+The exit code is 0 only when the work is complete.`
 
 const RESUME = 'the operation may still be running: run the command again to watch it'
 

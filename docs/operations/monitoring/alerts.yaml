@@ -97,7 +97,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }}: The pinset lacks most of what a peer has pinned, as after all peers have lost their state."
-          description: "Run the command that `ipfs-cluster-ctl health` prints. It restores a backup, or else imports a list of CIDs."
+          description: "Run the command that `ipfs-cluster-ctl health` prints. It restores a pinset backup, or else imports a list of CIDs."
           runbook_url: docs/operations/runbook.md#clusterpinsetlost
       - alert: ClusterPeerNotSynced
         expr: |-
@@ -267,7 +267,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }}: The last scheduled backup could not be written or pinned."
+          summary: "{{ $labels.instance }}: The last scheduled pinset backup could not be written or pinned."
           description: "Make `backup_folder` writable, or free space in it, and the peer retries within ten minutes. If only pinning failed, the next backup clears this."
           runbook_url: docs/operations/runbook.md#clusterbackupfailing
       - alert: ClusterBackupTooOld
@@ -276,8 +276,8 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }}: The newest scheduled backup is older than 1.5 times `backup_interval`."
-          description: "A peer makes backups only while it is ready. Meanwhile, make one by hand: see docs/operations/backup.md#creating-a-backup."
+          summary: "{{ $labels.instance }}: The newest scheduled pinset backup is older than 1.5 times `backup_interval`."
+          description: "A peer makes pinset backups only while it is ready. Meanwhile, make one by hand: see docs/operations/backup.md#creating-a-backup."
           runbook_url: docs/operations/runbook.md#clusterbackuptooold
       - alert: ClusterSavesRefused
         expr: |-

@@ -133,7 +133,7 @@ export const ERRORS: ErrorTable = {
   },
   HISTORY_INCOMPLETE: {
     text: ({ why }) => `the history is incomplete: ${why}`,
-    fix: 'query another peer with --host, or restore a backup',
+    fix: 'query another peer with --host, or restore a pinset backup',
   },
   TOO_MANY_REMOVALS: {
     text: ({ removals, max }) => `nothing was changed: the plan removes ${removals} pins, and the maximum is ${max}`,
@@ -518,7 +518,7 @@ export const ERRORS: ErrorTable = {
   },
   BACKUP_DAMAGED: {
     text: ({ file, why }) => `${file} is not an intact backup: ${why}`,
-    fix: 'use another backup, or salvage the readable pins with `ipfs-cluster-ctl pin import`',
+    fix: 'use another file, or salvage the readable pins with `ipfs-cluster-ctl pin import`',
   },
   PEER_FULL: {
     text: ({ why }) => why,
@@ -569,7 +569,7 @@ export const ERRORS: ErrorTable = {
   NEWER_DATA: {
     text: ({ folder, version, format, known }) =>
       `${folder} was written by version ${version}, in format ${format}; this version reads formats up to ${known}`,
-    fix: 'run the version that wrote the directory, or a newer one. To downgrade instead, follow docs/operations/upgrading.md#downgrading: a backup from before the upgrade lacks all later pins',
+    fix: 'run the version that wrote the directory, or a newer one. To downgrade instead, follow docs/operations/upgrading.md#downgrading: a pinset backup from before the upgrade lacks all later pins',
   },
   GO_DATA: {
     text: ({ folder }) =>

@@ -23,13 +23,12 @@ type Options = ReturnType<typeof addOptions>
 export class Add extends UploadCommand {
   static override summary = 'Add a file or directory to ipfs and pin it in the cluster'
   static override description = `
-Add allows to add and replicate content to several ipfs daemons, performing
-a Cluster Pin operation on success. It takes elements from local paths as
-well as from web URLs (accessed with a GET request), pipes and standard input
-("-"). Several arguments are wrapped in a directory, as with --wrap-with-directory.
+This command reads local paths, web URLs (with a GET request), pipes and standard
+input ("-"). Several arguments are wrapped in a directory, as with
+--wrap-with-directory.
 
 Other commands take --name in place of the CID, and use the newest pin with that
-name. With --keep, the pin is a version of that name, and is released once that
+name. With --keep, the pin is a version of that name, and is unpinned once that
 many newer versions are replicated. "save" is this command with the defaults of
 a backup, and its help says how --keep treats a folder that is in use.
 
@@ -46,9 +45,7 @@ CAR files with a single root are added with --format car; they are imported
 unchanged.
 
 Content is sent block by block to the allocated peers (which may not include the
-contacted peer), and is pinned once all of it has arrived. With --local it is
-sent only to the contacted peer's IPFS daemon, and the allocated peers fetch it
-from there when they pin it.
+contacted peer), and is pinned once all of it has arrived.
 
 The command succeeds once the copies exist, also with --local. It fails if there
 are fewer than the minimum factor. If "every peer" yields a single copy, as when
@@ -56,8 +53,8 @@ one of two peers is off or full, the content stays pinned and the exit code is 6
 
 An upload above 1 MiB sends only the blocks that the cluster lacks. If it is
 interrupted, run the same command again to resume it: the peers keep its blocks
-for 24 hours, unless they run out of space. Go peers
-always get all of the content.
+for 24 hours, unless they run out of space. Go peers always get all of the
+content.
 
 --replication, or --rmin and --rmax, set how many peers pin the content: -1 means
 every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for

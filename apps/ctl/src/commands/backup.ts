@@ -17,7 +17,7 @@ options: one JSON object per line, and a checksum in the last line. The file is
 created only once it is complete, and only you can read it. Use "-" to write to
 standard output.
 
-A backup does not include the content, which stays in IPFS.
+A pinset backup does not include the content, which stays in IPFS.
 
 "ipfs-cluster-ctl restore" restores the pins, in this cluster or a new one.`
   static override argsUsage = '<file|->'

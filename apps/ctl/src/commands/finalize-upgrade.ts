@@ -10,11 +10,11 @@ export class FinalizeUpgrade extends BaseCommand {
   static override description = `
 Run this once all peers of a cluster with accounts are upgraded, and you no longer
 need a rolling downgrade. From then on, a quota counts the blocks that the versions
-of a name share only once. Releases up to 1.3.0 and Go peers can no longer be members.
+of a name share only once. Earlier releases and Go peers can no longer be members.
 
-The contacted peer first saves a backup next to its data, and verifies it. If that
-fails, or a member is down or too old, the cluster does not switch. On a terminal,
-the command asks for confirmation. It is safe to repeat.`
+The contacted peer first saves a pinset backup next to its data, and verifies it. If
+that fails, or a member is down or too old, the cluster does not switch. On a
+terminal, the command asks for confirmation. It is safe to repeat.`
   static override flags = { yes: Flags.boolean({ char: 'y', description: 'Switch without asking' }) }
   static override strict = true
 

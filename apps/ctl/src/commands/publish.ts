@@ -63,7 +63,7 @@ export class Publish extends UploadCommand {
 This command uploads what has changed, and makes it the current version of the
 named pin --name. Once that version is replicated and the site has switched to
 it, the URL is printed as the only text on standard output. Older versions
-beyond --keep are released. It is safe to run again, also after an interruption.
+beyond --keep are unpinned. It is safe to run again, also after an interruption.
 
 The URL is a subdomain of the gateway, or the host name given with --domain.
 A name that is published already keeps its addresses.

@@ -15,16 +15,14 @@ export class Recover extends BaseCommand {
   static override summary = 'Recover tracked items in error state'
   static override description = `
 This command asks Cluster peers to retry pinning or unpinning CIDs in error state,
-usually because the IPFS pin or unpin operation has failed.
+usually because the request to IPFS has failed.
 
 It returns once the retries are queued: "status" shows their outcome. Without an
 argument, it recovers all CIDs, which may take a long time.
 
 With CIDs and --wait, it waits until the retries have ended and prints their
 outcome, and the exit code is 0 only if no peer reports an error. Unreachable
-peers are skipped if the pin is replicated without them.
-
-With --local, only the contacted peer recovers its items.`
+peers are skipped if the pin is replicated without them.`
   static override argsUsage = '[CID|Name]...'
   static override args = { cid: Args.string() }
   static override flags = {

@@ -29,9 +29,9 @@ const PINS_ONLY =
   'A backup has pins, not content: the peers must still have it, or fetch it. "health" shows whether they do'
 
 export class Restore extends BaseCommand {
-  static override summary = 'Restore the pinset of the running cluster from a backup'
+  static override summary = 'Restore the running cluster from a pinset backup'
   static override description = `
-This command reads a backup made by "ipfs-cluster-ctl backup" from a file, a pipe, or
+This command reads the output of "ipfs-cluster-ctl backup" from a file, a pipe, or
 standard input ("-"), and verifies it completely first. Missing pins are added. A pin
 that exists keeps its name and metadata, and gets the later expiry and the higher
 replication. Accounts, tokens and pin requests are restored too. Revoked tokens stay

@@ -43,7 +43,7 @@ is fetched only for that item. The meta-pins of sharded content are included in 
 response.
 
 The status of a CID may be out of date. To recheck it and retry failed pins, run
-"recover". With --local, only the contacted peer is queried.
+"recover".
 
 With --no-table, an additional line shows the size of an item if it is known, and
 its confirmed replicas if it is under-replicated. The table leaves out the pins
@@ -54,7 +54,7 @@ fails, it prints the cause, and the exit code is 1.`
   static override argsUsage = '[CID|Name]...'
 
   static override flags = {
-    local: Flags.boolean({ description: 'run operation only on the contacted peer' }),
+    local: Flags.boolean({ description: 'query only the contacted peer' }),
     filter: Flags.string({
       helpValue: FILTERS,
       description: `Comma-separated list of filters: ${FILTERS.join(', ')}`,

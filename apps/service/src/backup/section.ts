@@ -15,16 +15,16 @@ export interface BackupSettings {
 export const backupKeys = z.object({
   backup_interval: about(
     goDuration.meta({ hidden: true }).prefault('24h'),
-    'How often this peer backs up the cluster pinset to a file. In between, it keeps one interim backup up to date. `0s` disables both.',
+    'How often this peer backs up the cluster pinset to a file. In between, it keeps one interim pinset backup up to date. `0s` disables both.',
   ),
   backup_folder: about(
     z.string().meta({ hidden: true }).prefault('backups'),
-    'Directory for scheduled backups, relative to the configuration directory. Preferably on another disk.',
+    'Directory for scheduled pinset backups, relative to the configuration directory. Preferably on another disk.',
   ),
-  backups_keep: about(positiveInt.meta({ hidden: true }).prefault(7), 'Number of scheduled backups to keep.'),
+  backups_keep: about(positiveInt.meta({ hidden: true }).prefault(7), 'Number of scheduled pinset backups to keep.'),
   backup_pin: about(
     z.boolean().meta({ hidden: true }).prefault(false),
-    'Whether each scheduled backup is also added to IPFS and pinned in the cluster, for as long as the file is kept. The CID is logged.',
+    'Whether each scheduled pinset backup is also added to IPFS and pinned in the cluster, for as long as the file is kept. The CID is logged.',
   ),
 })
 

@@ -69,7 +69,7 @@ const keys = z.strictObject({
     wholeNumber.meta({ hidden: true }).optional(),
     'Maximum number of peers that vote. The others store pins and serve the APIs, but writes do not depend on them.',
     'The limit belongs to the cluster: change it on any one peer and restart that peer, and the latest change applies to all.',
-    `If no peer sets it, a new cluster has ${DEFAULT_MAX_VOTERS} voters, and in a cluster from an earlier release or from Go every peer votes.`,
+    `If no peer sets it, a new cluster has ${DEFAULT_MAX_VOTERS} voters, and in a cluster from Go every peer votes.`,
     'More voters tolerate more failures at once, but each write waits for more disks. `0`: no limit.',
   ),
   never_vote: about(
@@ -106,8 +106,8 @@ const keys = z.strictObject({
   ),
   backups_rotate: about(
     z.int().positive({ error: 'should be larger than 0' }).prefault(DEFAULT_BACKUPS_ROTATE),
-    'Number of backups to keep when the raft directory is replaced, for example by `state cleanup`. They are named `raft.old.0` (the latest), `raft.old.1` and so on.',
-    'A higher number needs more disk space. With a lower one, old backups are deleted sooner.',
+    'Number of old raft directories to keep when the current one is replaced, for example by `state cleanup`. They are named `raft.old.0` (the latest), `raft.old.1` and so on.',
+    'A higher number needs more disk space. With a lower one, they are deleted sooner.',
   ),
   datastore_namespace: withoutEffect(
     z.string().meta({ hidden: true }).prefault('/r'),
@@ -115,7 +115,7 @@ const keys = z.strictObject({
   ),
   heartbeat_timeout: about(
     electionTimeout,
-    'How long followers wait without contact from the leader before they start an election.',
+    'How long a voter waits without contact from the leader before it starts an election.',
     'With a longer timeout, failover takes longer, and nothing can be pinned meanwhile.',
     'With a shorter one, network delays or a busy machine trigger elections, during which nothing can be pinned.',
   ),

@@ -167,7 +167,7 @@ export const PIN_OPTIONS: readonly Parameter[] = [
 export const ADD_OPTIONS: readonly Parameter[] = [
   string(
     'format',
-    'unixfs (default) or car; unixfs-1.5 is the same as unixfs, but peers that would ignore `preserve-mode` and `preserve-mtime` refuse it; likewise, peers that would ignore `keep` refuse unixfs-version and car-version',
+    'unixfs (default) or car. unixfs-1.5 and unixfs-version mean unixfs, and car-version means car, but a Go peer refuses these instead of ignoring `preserve-mode`, `preserve-mtime` or `keep`',
   ),
   string('layout', 'balanced (default) or trickle'),
   string('chunker', 'chunking algorithm: size-N, rabin, rabin-N, rabin-MIN-AVG-MAX or buzhash'),
@@ -200,7 +200,7 @@ export const ADD_OPTIONS: readonly Parameter[] = [
     'keep',
     'make the root a version of the named pin `name`, and keep this many versions: 1 to 100, a policy such as 7,7d,5w,12m, or inherit',
   ),
-  boolean('incomplete', 'with `keep`: the version lacks files, and releases no complete one'),
+  boolean('incomplete', 'with `keep`: the version lacks files, and displaces no complete one'),
   boolean('accept', 'for a backup: the version is good, even if it has lost most of the last one'),
   boolean('take-over', 'for a backup: the upload may come from another machine or folder than the last one'),
   string('if-current', 'with `keep`: fail with NAME_CHANGED unless the name still stands for this CID'),
@@ -215,5 +215,5 @@ export const ADD_OPTIONS: readonly Parameter[] = [
     'lower bound on the bytes of the distinct blocks; a smaller peer refuses the upload at once',
   ),
   boolean('recursive', 'accepted for client compatibility; has no effect'),
-  boolean('hidden', 'accepted for client compatibility; has no effect'),
+  boolean('hidden', 'with `publish` or `meta-published`: allow hidden entries; otherwise it has no effect'),
 ]

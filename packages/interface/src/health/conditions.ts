@@ -93,7 +93,7 @@ const TABLE = {
     severity: 'warning',
     scope: 'peer',
     meaning: 'The pinset lacks most of what a peer has pinned, as after all peers have lost their state.',
-    fix: 'Run the command that `ipfs-cluster-ctl health` prints. It restores a backup, or else imports a list of CIDs.',
+    fix: 'Run the command that `ipfs-cluster-ctl health` prints. It restores a pinset backup, or else imports a list of CIDs.',
     ...orphaned,
     test(facts, now) {
       const restorable = facts.peers.flatMap(({ peer, peername, restoreAdvice: fix }) =>
@@ -292,7 +292,7 @@ const TABLE = {
   },
   ClusterBackupFailing: {
     severity: 'warning',
-    meaning: 'The last scheduled backup could not be written or pinned.',
+    meaning: 'The last scheduled pinset backup could not be written or pinned.',
     fix: 'Make `backup_folder` writable, or free space in it, and the peer retries within ten minutes. If only pinning failed, the next backup clears this.',
     ...onEachPeer(
       ({ name, backup }) => backup?.error !== undefined && `The last backup on ${name} failed: ${backup.error}`,
@@ -301,8 +301,8 @@ const TABLE = {
   ClusterBackupTooOld: {
     severity: 'warning',
     delayMinutes: 30,
-    meaning: 'The newest scheduled backup is older than 1.5 times `backup_interval`.',
-    fix: 'A peer makes backups only while it is ready. Meanwhile, make one by hand: see docs/operations/backup.md#creating-a-backup.',
+    meaning: 'The newest scheduled pinset backup is older than 1.5 times `backup_interval`.',
+    fix: 'A peer makes pinset backups only while it is ready. Meanwhile, make one by hand: see docs/operations/backup.md#creating-a-backup.',
     ...onEachPeer(({ name, backup }, now) => {
       if (backup?.lastSuccessMs === undefined) return backup !== undefined && `There is no backup on ${name}`
       const isOverdue = now - backup.lastSuccessMs > 1.5 * backup.intervalMs

@@ -32,10 +32,10 @@ all that is left of it. --force deletes them too. In an embedded node, it also
 deletes those below an unreadable block of any pin if no peer supplies that
 block, and erases all deleted blocks from the pack files.
 
-With --local, it runs only on the contacted peer. The exit code is 0 only if
-no peer reports an error. A peer that is down for maintenance is skipped.`
+The exit code is 0 only if no peer reports an error. A peer that is down for
+maintenance is skipped.`
   static override flags = {
-    local: Flags.boolean({ description: 'run operation only on the contacted peer' }),
+    local: Flags.boolean({ description: 'collect only on the contacted peer' }),
     force: Flags.boolean({ description: 'also delete the blocks of pins that have no confirmed replica' }),
   }
   static override strict = true

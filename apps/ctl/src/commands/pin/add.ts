@@ -11,24 +11,15 @@ import { printAfter, requireReadScope } from './status-after.ts'
 export class PinAdd extends BaseCommand {
   static override summary = 'Pin an item in the cluster'
   static override description = `
-This command tells IPFS Cluster to start managing a CID. Depending on the
-pinning strategy, this will trigger IPFS pin requests. The CID will become part
-of the Cluster's state and will be tracked from this point.
-
-When the request has succeeded, the command returns the status of the CID in the
-cluster and should be part of the list offered by "pin ls".
+This command adds a CID to the pinset, and prints its status. The allocated peers
+then pin it in IPFS.
 
 If the CID is pinned already, the given options replace those of its pin. An
 account's pin instead keeps its name, the later expiry and the higher replication.
 
-An optional replication factor can be provided: -1 means "pin everywhere" and 0
-means use cluster's default setting (i.e., replication factor set in config).
-Positive values indicate how many peers should pin this content.
-
-An optional allocations argument can be provided, allocations should be a
-comma-separated list of peers on which we want to pin. Peers in allocations
-are prioritized over automatically-determined ones, but replication factors
-would still be respected.
+A replication factor says how many peers should pin the content: -1 means every
+peer, and 0 the cluster's default. The peers in --allocations are preferred, but
+the replication factors still apply.
 ${PEER_HELP}
 
 With --dry-run nothing is pinned: the command prints the resulting pin with its

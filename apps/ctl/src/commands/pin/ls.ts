@@ -15,11 +15,8 @@ import { BaseCommand } from '../base-command.ts'
 export class PinLs extends BaseCommand {
   static override summary = 'List items in the cluster pinset'
   static override description = `
-This command will list the CIDs which are tracked by IPFS Cluster and to which
-peers they are currently allocated. This list does not include any monitoring
-information about the IPFS status of the CIDs, it merely represents the list of
-pins which are part of the shared state of the cluster. For IPFS-status
-information about the pins, use "status".
+This command lists the pins and the peers to which they are allocated. For their
+status in IPFS, use "status".
 
 The table leaves out the pins that store sites, takedowns and objects: see "sites",
 "denylist" and "buckets". A size includes the blocks that a pin shares with others.`

@@ -38,7 +38,7 @@ export class PinSet extends BaseCommand {
   static override summary = 'Make a CID the current version of a named pin'
   static override description = `
 This command pins a new version under a name, for example for each deployment of
-a data set. An older version is released only once --keep newer ones are pinned.
+a data set. An older version is unpinned only once --keep newer ones are pinned.
 To roll back, set the name to an older CID. --keep and the replication stay as
 they were, unless you give them. Other pins of the CID are left alone. Versions
 need raft.

@@ -22,12 +22,8 @@ function stillPinnedNote(pin: Pin): string | undefined {
 export class PinRm extends BaseCommand {
   static override summary = 'Unpin an item from the cluster'
   static override description = `
-This command tells IPFS Cluster to no longer manage a CID. This will trigger
-unpinning operations in all the IPFS nodes holding the content.
-
-When the request has succeeded, the command returns the status of the CID in the
-cluster. The CID should disappear from the list offered by "pin ls", although
-unpinning operations in the cluster may take longer or fail.
+This command removes a CID from the pinset, and prints its status. The IPFS nodes
+that hold the content then unpin it, which may take longer or fail.
 
 Given a name, the command removes all pins and versions with that name, as one
 operation that "undo" can revert. If that is several pins or a website, it asks

@@ -2,9 +2,9 @@ import { Args, Flags, UsageError } from '@cluster/cli'
 import { BaseCommand } from '../base-command.ts'
 
 export class StateRestore extends BaseCommand {
-  static override summary = 'restore the state of this stopped peer from a backup'
+  static override summary = 'restore the state of this stopped peer from a pinset backup'
   static override description = `
-Reads a backup made by "ipfs-cluster-ctl backup" from a file, a pipe or standard
+Reads the output of "ipfs-cluster-ctl backup" from a file, a pipe or standard
 input ("-"). It verifies the whole backup and reports how many pins it adds,
 changes and removes. --dry-run lists those pins without changing anything.
 

@@ -77,7 +77,7 @@ export const ipfsproxy = about(
     extract_headers_path: proxy.extract_headers_path.meta(hidden),
     extract_headers_ttl: proxy.extract_headers_ttl.meta(hidden),
   }),
-  'A proxy for the RPC API of the IPFS daemon that redirects pin operations to the cluster. Omit this section to disable it.',
+  'A proxy for the RPC API of the IPFS daemon that redirects the commands about pins to the cluster. Omit this section to disable it.',
 )
 
 export const gateway = about(

@@ -71,7 +71,7 @@ const accountList = s.named('AccountList', () => s.list(account))
 const finalizedUpgrade = s.named('FinalizedUpgrade', () =>
   s.struct({
     hasSwitched: s.doc(s.boolean, 'false if the cluster already had the latest data format'),
-    backup: s.doc(string, 'path of the backup on the contacted peer; empty if none was made'),
+    backup: s.doc(string, 'path of the pinset backup on the contacted peer; empty if none was made'),
   }),
 )
 export interface FinalizedUpgrade extends s.Infer<typeof finalizedUpgrade> {}
@@ -203,7 +203,7 @@ const FOLLOW = option.string(
 const KEEP = option.integer(
   'keep',
   'keep',
-  'an older version is released once this many newer ones are pinned; the default is that of the previous version, or 1',
+  'an older version is unpinned once this many newer ones are pinned; the default is that of the previous version, or 1',
   { min: 1 },
 )
 
@@ -328,7 +328,7 @@ export const ACCOUNT_OPERATIONS = {
   finalizeUpgrade: operation(
     'POST /upgrade/finalize',
     'admin',
-    'Save and verify a backup, then switch the cluster to the latest data format. This cannot be undone.',
+    'Save and verify a pinset backup, then switch the cluster to the latest data format. This cannot be undone.',
     one(finalizedUpgrade),
     { ...MANAGEMENT, handler: 'accounts.finalizeUpgrade', isCancellable: true },
   ),
@@ -379,7 +379,7 @@ export const ACCOUNT_OPERATIONS = {
   setNamedPin: route(
     'POST /names/:name',
     'pin and unpin',
-    'Make a CID the current version of a named pin. Older versions are released once newer ones are pinned.',
+    'Make a CID the current version of a named pin. Older versions are unpinned once newer ones are pinned.',
     one(pinRequest),
     { query: [NAMED_CID, NAMED_PATH, FOLLOW, KEEP, ...PIN_OPTIONS], hasOptionsInBody: true },
   ),

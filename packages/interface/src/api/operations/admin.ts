@@ -27,7 +27,7 @@ const jobFields = {
   completed: s.optional(s.count, 'pins whose move is complete; absent in the last update of a drain or removal'),
   stuck,
   progress,
-  stall: s.optional(stall, 'why the operation cannot finish by itself, or has made no progress for several seconds'),
+  stall: s.optional(stall, 'why the work cannot finish by itself, or has made no progress for several seconds'),
 }
 /** What the updates of a drain, a removal and a rebalance have in common. */
 export interface JobProgress extends s.Struct<typeof jobFields> {}
@@ -210,7 +210,7 @@ const upTo = (max: number, value = 0): number | undefined => (value > 0 && value
 const FORCE = option.boolean(
   'force',
   'isForced',
-  'proceed even if too few peers would remain for some pins. With this option, a peer is also removed without waiting until other peers hold its pins',
+  'proceed even if too few peers would remain for some pins. A removal then also does not wait until other peers hold the pins',
 )
 const PEERS = option.list('peers', 'peers', 'the IDs, names or ID prefixes of the peers; required')
 const FORCE_GC = option.boolean('force', 'isForced', 'also delete the blocks of pins that have no confirmed replica')

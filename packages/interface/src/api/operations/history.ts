@@ -191,14 +191,14 @@ export const HISTORY_OPERATIONS = {
   backup: operation(
     'GET /backup',
     'admin',
-    'Download a consistent backup of the pinset. The last line holds the log index of the backup and a checksum.',
+    'Download a consistent pinset backup. The last line holds the log index of the backup and a checksum.',
     { kind: 'text', codec: backupLine } as const,
   ),
   /** Changes nothing before the whole backup is verified. Throws BACKUP_DAMAGED. */
   restore: operation(
     'POST /restore',
     'admin',
-    'Restore the pinset from a backup. Streams one result for each pin that differs between the backup and the pinset.',
+    'Restore a pinset backup. Streams one result for each pin that differs between the backup and the pinset.',
     stream(restoredPin),
     {
       query: [DRY_RUN, REMOVE, PURGE, MAX_REMOVALS, RESTORED_MIN, RESTORED_MAX],
@@ -215,7 +215,7 @@ export const HISTORY_OPERATIONS = {
   merge: route(
     'POST /restore/merge',
     'admin',
-    'Add what the cluster lacks from a backup, and carry over its revocations. Nothing is overwritten or removed.',
+    'Add what the cluster lacks from a pinset backup, and carry over its revocations. Nothing is overwritten or removed.',
     stream(restoredPin),
     { query: [DRY_RUN, RESTORED_MIN, RESTORED_MAX], body: 'lines' },
   ),

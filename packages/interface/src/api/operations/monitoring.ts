@@ -132,7 +132,7 @@ const overviewFields = (): s.Fields<PeerOverview> => ({
     'status of the peer. This field, `work` and the byte counts are null if the peer is unreachable or is a Go peer',
   ),
   ipfsError: s.doc(s.string, 'why the IPFS node of the peer is unreachable'),
-  work: s.nullable(work, 'pending pin and unpin operations of the peer'),
+  work: s.nullable(work, 'pending pins and unpins of the peer'),
   usedBytes: s.nullable(s.bigint, 'space used by the IPFS node, as last measured'),
   freeBytes: s.nullable(s.bigint),
   dashboards: s.doc(s.strings(s.webUrl), 'dashboard URLs of the peer; some may only work on its own machine'),

@@ -55,7 +55,7 @@ const operationExplanation = s.named('OperationExplanation', () =>
     queue: s.nullable(s.oneOf(['priority', 'normal', 'unpin'])),
     /** The pool that the pin runs in or waits for, by where its content is. During `check`, that is not known yet. */
     slot: s.forPeers(s.oneOf(['local', 'check', 'member', 'search'])),
-    position: s.nullable(s.count, 'number of operations ahead in the queue'),
+    position: s.nullable(s.count, 'number of pins or unpins ahead in the queue'),
     startedAt: s.nullable(time),
     blocks: s.nullable(s.count, 'blocks fetched by the current or last attempt'),
     bytes: s.nullable(s.count),
