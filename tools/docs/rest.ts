@@ -65,7 +65,15 @@ interface Shared {
 const PARAMETER_GROUPS = { 'Pin options': PIN_OPTIONS, 'Add options': ADD_OPTIONS, 'List filters': SELECTION }
 
 /** Query parameters that mean the same on every route that has them. */
-const COMMON_PARAMETERS = new Set(['consistent', 'dry-run', 'group', 'purge', 'max-removals'])
+const COMMON_PARAMETERS = new Set([
+  'consistent',
+  'dry-run',
+  'group',
+  'purge',
+  'max-removals',
+  'publish',
+  'skip-unreadable',
+])
 
 /** The end of the description of each parameter that takes a time. */
 const TIME_FORMAT = /: (RFC 3339, .*)/
@@ -73,11 +81,16 @@ const TIME_FORMAT = /: (RFC 3339, .*)/
 /** The response formats that several routes have, each with one such route. */
 const STREAMS = { 'List stream': 'GET /allocations', 'Upload stream': 'POST /add' }
 
-/** Types that have all fields of another type. The page lists only their further fields. */
+/** The route whose responses all downloads have. */
+const DOWNLOAD = 'GET /content/{namespace}/{path}'
+
+/** Types that have all fields of another type. The page lists only the fields that they add or narrow. */
 const BASE_TYPES: Readonly<Record<string, string>> = {
   Alert: 'Metric',
   NewAccessToken: 'AccessToken',
   NewInvitation: 'Invitation',
+  NewS3Key: 'AccessToken',
+  ReplicaHealth: 'ReplicaFaults',
 }
 
 /** Descriptions of responses that the page's introduction covers. */
@@ -112,6 +125,10 @@ export function restPage(): string {
       .filter(({ line }) => line === example)
       .flatMap(({ operation }) => operation.responses[200]?.description ?? []),
   }))
+  const download = {
+    title: 'Download',
+    lines: routes.filter(({ line }) => line === DOWNLOAD).flatMap(({ operation }) => responseTexts(operation, streams)),
+  }
   const parameters = routes.flatMap(({ operation }) => operation.parameters ?? [])
   const headers = routes.flatMap(({ operation }) => Object.entries(operation.responses[200]?.headers ?? {}))
   const timeFormat = parameters.map(({ description = '' }) => TIME_FORMAT.exec(description)?.[1]).find(Boolean)
@@ -127,19 +144,16 @@ export function restPage(): string {
       lines: headers.map(([name, { schema, description }]) => item(name, typeText(schema), description)),
     },
     ...streams,
+    { ...download, lines: download.lines.map((text) => `- ${text}`) },
   ]
   const resources = [...Map.groupBy(routes, ({ line }) => `/${line.split('/')[1]}`)]
-  const sections = resources.flatMap(([name, own]) => [
-    `## Routes of ${name}`,
-    ...own.map((route) => section(route, groups, streams)),
-  ])
   return `# REST API
 
 The API listens on \`/ip4/127.0.0.1/tcp/9094\` by default; configure it in the \`api.restapi\` section. \`GET /openapi.json\` returns
 this reference as an OpenAPI document. See also the [limits and formats](apis.md).
 
 The routes are sorted by path, and followed by their [types](#types):
-${resources.map(([name]) => `[\`${name}\`](#${anchorOf(`Routes of ${name}`)})`).join(',\n')}.
+${resources.map(([name, [first]]) => `[\`${name}\`](#${anchorOf(first?.line ?? '')})`).join(',\n')}.
 
 ## Conventions
 
@@ -153,7 +167,9 @@ whose scope is not \`admin\`.
 
 ${shared.map(sharedSection).join('\n\n')}
 
-${sections.join('\n\n')}
+## Routes
+
+${routes.map((route) => section(route, groups, streams, download)).join('\n\n')}
 
 ## Types
 
@@ -210,8 +226,13 @@ function parameterGroups(routes: readonly Route[]): Shared[] {
 const sharedSection = ({ title, lines, note }: Shared): string =>
   [`### ${title}`, [...new Set(lines)].join('\n'), note].filter(Boolean).join('\n\n')
 
-function section({ line, operation }: Route, groups: readonly Shared[], streams: readonly Shared[]): string {
-  const { summary, description, parameters = [], requestBody, responses } = operation
+function section(
+  { line, operation }: Route,
+  groups: readonly Shared[],
+  streams: readonly Shared[],
+  download: Shared,
+): string {
+  const { summary, description, parameters = [], requestBody } = operation
   const query = parameters.filter((each) => each.in !== 'path')
   const common = query.filter(({ name }) => COMMON_PARAMETERS.has(name))
   const all = query.filter((each) => !common.includes(each)).map(parameterLine)
@@ -222,13 +243,17 @@ function section({ line, operation }: Route, groups: readonly Shared[], streams:
     ...(links.length === 0 ? [] : [`- ${links.join(', ')}`]),
     ...(requestBody === undefined ? [] : [`- body: ${contentText(requestBody.content)}`]),
   ]
-  const outputs = Object.entries(responses)
-    .filter(([status, response]) => status !== 'default' && response.description !== EMPTY_LIST)
-    .map(([status, response]) => responseText(status, response, streams))
+  const responses = responseTexts(operation, streams)
+  const outputs = isDeepStrictEqual(responses, download.lines) ? [`Response: ${link(download)}.`] : responses
   const own = used.some(({ note }) => note === description) ? '' : description
   const introduction = [summary, own, `Scope: \`${operation['x-scope']}\`.`].filter(Boolean).join(' ')
   return [`### ${line}`, introduction, inputs.join('\n'), ...outputs].filter(Boolean).join('\n\n')
 }
+
+const responseTexts = ({ responses }: Operation, streams: readonly Shared[]): string[] =>
+  Object.entries(responses)
+    .filter(([status, response]) => status !== 'default' && response.description !== EMPTY_LIST)
+    .map(([status, response]) => responseText(status, response, streams))
 
 function responseText(
   status: string,
@@ -258,7 +283,8 @@ function type(name: string, schema: Schema, schemas: Document['components']['sch
   const fields = fieldsOf(schema)
   const inherited = base === undefined ? [] : fieldsOf(schemas[base] ?? {})
   const own = fields.filter((field) => !inherited.some((other) => isDeepStrictEqual(field, other)))
-  if (own.length + inherited.length !== fields.length) throw new Error(`${name} lacks fields of ${base}`)
+  if (!inherited.every((field) => fields.some((other) => other.name === field.name)))
+    throw new Error(`${name} lacks fields of ${base}`)
   const textOf = (field: Field): string => {
     if (field.text.length < MIN_LINKED_LENGTH) return field.text
     const [home = name] =
