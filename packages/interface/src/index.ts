@@ -348,7 +348,7 @@ export {
   type ReplicaHealth,
   type Replication,
 } from './replicas.ts'
-export { type Replica, replicaOf, replicasIn, replicationOf } from './replication.ts'
+export { isEarlierWrite, type Replica, replicaOf, replicasIn, replicationOf } from './replication.ts'
 export {
   holdsOnlyObjects,
   ownPinOf,

@@ -57,12 +57,16 @@ const IPFS_DOWN = 'IPFS is not reachable at '
 const SECOND = 1_000_000_000n
 
 /**
- * Reads a peer's status as a replica of the pin that was written at `since`. A peer that has not received that pin may
- * still report an older one of the same CID, such as a direct pin. Peers store timestamps in whole seconds.
+ * Whether a peer's timestamp of a pin is from before the write at `since`. The peer then speaks of an older pin of the
+ * same CID, such as a direct one, which confirms no replica. Peers store timestamps in whole seconds.
  */
+export const isEarlierWrite = (timestamp: UnixNanos = 0n, since: UnixNanos = 0n): boolean =>
+  timestamp / SECOND < since / SECOND
+
+/** Reads a peer's status as a replica of the pin that was written at `since`. */
 export function replicaOf(peer: PeerId, reported: PeerPinStatus, since: UnixNanos = 0n): Replica {
-  const { peername, status, ipfsPeerId: node, error, timestamp = 0n } = reported
-  const isStale = status === TrackerStatus.pinned && timestamp / SECOND < since / SECOND
+  const { peername, status, ipfsPeerId: node, error, timestamp } = reported
+  const isStale = status === TrackerStatus.pinned && isEarlierWrite(timestamp, since)
   const state = error.startsWith(IPFS_DOWN) ? 'unreachable' : (STATES[status] ?? 'queued')
   return { name: peername || peer, state: isStale ? 'queued' : state, node, error }
 }

@@ -4,8 +4,12 @@ import {
   type Clock,
   ClusterError,
   errorText,
+  isEarlierWrite,
   isOneOf,
+  type PeerId,
+  type Pin,
   type PinInfo,
+  type StateReader,
   TrackerStatus,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
@@ -32,13 +36,17 @@ const UNREACHABLE_TIMEOUT_MS = 2_000
  * pins, that listing takes minutes.
  */
 const VERIFY_TIMEOUT_MS = 600_000
+/** How long a survey waits for an untrusted Go peer to list its pins. A later survey gets the result. */
+const UNTRUSTED_LISTING_MS = 3_000
 
 const IN_PROGRESS = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerStatus.pinError
+const KNOWN = IN_PROGRESS | TrackerStatus.pinned
 
 export interface CollectDeps {
   /** Requests a peer's replica report. Unlike `remote`, this also accepts the local peer's ID. */
   readonly replicaReport: RemotePeers['replicaReport']
   readonly remote: Pick<RemotePeers, 'status' | 'statusAll' | 'id' | 'releaseOf'>
+  readonly state: Pick<StateReader, 'get'>
   readonly goLag: GoLag
   readonly adminStates: Pick<AdminStates, 'merge'>
   readonly policy: ConsensusPolicy
@@ -97,47 +105,83 @@ async function readReport({ replicaReport, adminStates, clock }: CollectDeps, re
 
 /**
  * The fallback for a Go peer, which lacks `ReplicaReport`. Reads the statuses of the peer's unfinished pins, which
- * it serves from memory, and asks about those that it may not have learned of. With `listsGoPins`, a replica counts only
- * if the peer explicitly lists the pin as pinned.
+ * it serves from memory, and asks about those whose last write it may have missed. With `listsGoPins`, a replica counts
+ * only if the peer explicitly lists the pin as pinned.
  */
-async function readStatuses({ remote, goLag, clock }: CollectDeps, report: Report, options: CollectOptions) {
+async function readStatuses(deps: CollectDeps, report: Report, options: CollectOptions) {
+  const { state, remote, goLag, clock } = deps
   const { peer } = report
-  // A peer that was away may have lost its pinset. A stranger is given no time for a listing.
-  const lag = options.wasUnreachable && !report.isUntrusted ? undefined : goLag.of(peer)
-  const lists = options.listsGoPins || (lag === undefined && !report.isUntrusted)
+  // A peer that was away may have lost its pinset.
+  if (options.wasUnreachable) goLag.forget(peer)
   report.isReachable = true
   report.kind = 'unknown'
-  using idle = idleTimeout(clock, lists, options)
-  using first = timeout(clock, IDLE_TIMEOUT_MS, idle)
-  const { ipfs } = await unlessAborted(remote.id(peer, { signal: first.signal }), first.signal)
-  if (ipfs.error !== '') throw new Error(IPFS_DOWN + ipfs.error)
-  report.ipfsId = ipfs.id
-  if ((await unlessAborted(remote.releaseOf(peer, first), first.signal)) !== 'go')
-    throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'PinTracker.ReplicaReport' })
-  report.kind = 'go'
+  await identify(deps, report, options)
+  const unknown = options.listsGoPins ? new Set<CidText>() : await lagOf(deps, report, options)
+  using idle = idleTimeout(clock, options.listsGoPins, options)
   const { signal } = idle
-  const filter = lists ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS
   const pinned = new CidSet()
-  const record = (info: PinInfo) => {
-    const state = stateOfStatus(info)
-    if (state === 'pinned') pinned.add(info.cid)
-    else report.add(info.cid, state === 'failed' || cannotStore(state) ? state : 'unchecked')
+  const record = async (info: PinInfo, isListed: boolean) => {
     idle.restart()
+    const pin = await state.get(info.cid)
+    if (pin === undefined) return
+    const replica = stateOfStatus(info, pin)
+    if (replica === 'pinned') pinned.add(info.cid)
+    else report.add(info.cid, replica === 'failed' || cannotStore(replica) ? replica : 'unchecked')
+    // Go also answers with an error for a pin that IPFS has lost, which it does not list as unfinished.
+    if (isListed ? knows(info, pin) : replica === 'pinned') unknown?.delete(info.cid)
   }
-  for await (const infos of untilAborted(remote.statusAll(peer, filter, { signal }), signal)) infos.forEach(record)
+  const filter = options.listsGoPins ? KNOWN | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS
+  for await (const infos of untilAborted(remote.statusAll(peer, filter, { signal }), signal))
+    for (const info of infos) await record(info, true)
   if (options.listsGoPins) report.hasPinned = ({ cid }) => pinned.has(cid)
-  else {
-    const isListed = (cid: CidText) => pinned.has(cid) || report.deviationOf(cid) !== undefined
-    const unknown = lag ?? (await goLag.reset(peer, (cid) => !lists || isListed(cid), options))
-    await mapInParallel([...unknown], LOOKUP_CONCURRENCY, async (cid) => {
-      if (isListed(cid)) unknown.delete(cid)
-      else if (lists) report.add(cid, 'unchecked')
-      else record(await unlessAborted(remote.status(peer, cid, { signal }), signal))
-      if (pinned.has(cid)) unknown.delete(cid)
-    })
-  }
+  report.isBehind = unknown === undefined
+  const unlisted = [...(unknown ?? [])].filter((cid) => report.deviationOf(cid) === undefined)
+  const ask = async (cid: CidText) => record(await unlessAborted(remote.status(peer, cid, { signal }), signal), false)
+  if (unlisted.length > goLag.askedMax) for (const cid of unlisted) report.add(cid, 'unchecked')
+  else await mapInParallel(unlisted, LOOKUP_CONCURRENCY, ask)
   report.error = ''
 }
+
+/** Throws unless the peer runs Go and has IPFS. */
+async function identify({ remote, clock }: CollectDeps, report: Report, options: AbortOptions): Promise<void> {
+  using first = timeout(clock, IDLE_TIMEOUT_MS, options)
+  const { ipfs } = await unlessAborted(remote.id(report.peer, { signal: first.signal }), first.signal)
+  if (ipfs.error !== '') throw new Error(IPFS_DOWN + ipfs.error)
+  report.ipfsId = ipfs.id
+  if ((await unlessAborted(remote.releaseOf(report.peer, first), first.signal)) !== 'go')
+    throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'PinTracker.ReplicaReport' })
+  report.kind = 'go'
+}
+
+/** The result of `GoLag.of`, or undefined while an untrusted peer is still listing its pins. */
+async function lagOf(deps: CollectDeps, { peer, isUntrusted }: Report, { signal }: AbortOptions) {
+  const lag = deps.goLag.of(peer, () => listKnown(deps, peer))
+  using limit = isUntrusted ? timeout(deps.clock, UNTRUSTED_LISTING_MS, signal ? { signal } : {}) : undefined
+  try {
+    return await unlessAborted(lag, limit?.signal ?? signal)
+  } catch (err) {
+    if (!limit?.signal.aborted) throw err
+    return undefined
+  }
+}
+
+async function listKnown({ state, remote, clock }: CollectDeps, peer: PeerId): Promise<CidSet> {
+  using idle = timeout(clock, VERIFY_TIMEOUT_MS, {})
+  const { signal } = idle
+  const known = new CidSet()
+  for await (const infos of untilAborted(remote.statusAll(peer, KNOWN, { signal }), signal)) {
+    for (const info of infos) {
+      const pin = await state.get(info.cid)
+      if (pin !== undefined && knows(info, pin)) known.add(pin.cid)
+    }
+    idle.restart()
+  }
+  return known
+}
+
+/** Whether a status is about the last write of a pin. The `timestamp` of an unfinished pin is that of its last attempt. */
+const knows = ({ status, timestamp, created }: PinInfo, pin: Pin): boolean =>
+  (status & KNOWN) !== 0 && !isEarlierWrite(status === TrackerStatus.pinned ? timestamp : created, pin.timestamp)
 
 const timeout = (clock: Clock, ms: number, { signal }: AbortOptions): Deadline =>
   new Deadline(clock, ms, { signal, expired: () => timedOutAfter(ms) })

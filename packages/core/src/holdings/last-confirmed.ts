@@ -67,7 +67,8 @@ export class LastConfirmed {
   written(pin: Pin, before: Pin | undefined): void {
     for (const [peer, last] of this.#confirmations) {
       if (!isAllocatedTo(pin, peer)) continue
-      const isHeld = before !== undefined && wasHeld(last, before)
+      // A deeper pin needs blocks that the member has not confirmed.
+      const isHeld = before?.maxDepth === pin.maxDepth && wasHeld(last, before)
       if (isHeld === isCovered(last, pin)) continue
       const exceptions = isHeld ? 'edited' : 'gained'
       last[exceptions] ??= new CidSet()
@@ -82,6 +83,12 @@ export class LastConfirmed {
   held(peer: PeerId, pin: Pin, presumedAt = Number.NEGATIVE_INFINITY): boolean {
     const last = this.#confirmations.get(peer)
     return last === undefined ? predates(pin, presumedAt) : wasHeld(last, pin)
+  }
+
+  /** Whether a member held a pin that has not been edited since. */
+  heldAsWritten(peer: PeerId, pin: Pin): boolean {
+    const last = this.#confirmations.get(peer)
+    return last !== undefined && predates(pin, last.at) && wasHeld(last, pin)
   }
 
   /** Writes only when a member has gone or returned. */

@@ -3,6 +3,7 @@ import {
   type CidText,
   distinctReplicas,
   isAllocatedTo,
+  isEarlierWrite,
   type PeerId,
   type Pin,
   type PinInfo,
@@ -33,7 +34,7 @@ export class Report {
   isRefused = false
   /** Why the member's replicas could not be confirmed. Empty if they were confirmed. */
   error = 'it has not replied'
-  /** Whether the member's pinset was still behind the log index that the request asked for. */
+  /** Whether the member was behind the log index that the request asked for, or was still listing its pins. */
   isBehind = false
   /** What the member runs. Go peers have no reconciler. It is `unknown` if a peer refuses to report, and is no Go peer. */
   kind: 'current' | 'go' | 'unknown' = 'current'
@@ -151,10 +152,13 @@ export function discountSharedNodes(reports: readonly Report[]): void {
  * Derives the state of an allocated replica from its tracker status. That status is available from Go peers too,
  * but has no error code.
  */
-export function stateOfStatus({ status, error }: Pick<PinInfo, 'status' | 'error'>): ReplicaState {
+export function stateOfStatus(
+  { status, error, timestamp }: Pick<PinInfo, 'status' | 'error' | 'timestamp'>,
+  pin: Pick<Pin, 'timestamp'>,
+): ReplicaState {
   switch (status) {
     case TrackerStatus.pinned:
-      return 'pinned'
+      return isEarlierWrite(timestamp, pin.timestamp) ? 'unchecked' : 'pinned'
     case TrackerStatus.clusterError:
       return 'unknown'
     case TrackerStatus.pinError:

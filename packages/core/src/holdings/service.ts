@@ -130,7 +130,7 @@ export class Holdings {
     }
     const replicaReport: RemotePeers['replicaReport'] = (peer, request, to) =>
       peer === self ? this.reporter.report(request, to) : remote.replicaReport(peer, request, to)
-    this.#collectDeps = { remote, replicaReport, goLag: new GoLag(state), adminStates, policy, clock }
+    this.#collectDeps = { state, remote, replicaReport, goLag: new GoLag(state), adminStates, policy, clock }
     log.onChange((changes) => this.#apply(changes))
   }
 
@@ -324,7 +324,7 @@ export class Holdings {
       wasUnreachable: !isVerified && last?.isReachable === false,
       ...(signal && { signal }),
     })
-    if (report.isBehind) report.hasPinned = (pin) => this.lastConfirmed.held(peer, pin)
+    if (report.isBehind) report.hasPinned = (pin) => this.lastConfirmed.heldAsWritten(peer, pin)
     return report
   }
 

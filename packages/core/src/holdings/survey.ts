@@ -204,7 +204,7 @@ export class Survey implements Disposable {
     const allocated = unlisted.filter((peer) => isAllocatedTo(pin, peer) && (this.#result.asksOnly ?? peer) === peer)
     const ask = (peer: PeerId, to: AbortOptions) => probe.status(peer, pin.cid, to)
     for await (const reply of callAll(allocated, ask, { clock, ...this.#options }))
-      if ('value' in reply) replicas.set(reply.peer, stateOfStatus(reply.value))
+      if ('value' in reply) replicas.set(reply.peer, stateOfStatus(reply.value, pin))
   }
 
   async #candidates(): Promise<readonly CidText[] | undefined> {

@@ -77,7 +77,7 @@ function countByStatus(deps: PinCountDeps, pin: Pin, { peerMap }: GlobalPinInfo)
     if (holdings.reports.get(peer)?.sharesWith !== undefined) return 'unknown'
     const status = isAllocatedTo(pin, peer) ? peerMap.get(peer) : undefined
     const reported = holdings.reports.get(peer)?.stateOf(pin) ?? 'unknown'
-    const state = status === undefined ? reported : stateOfStatus(status)
+    const state = status === undefined ? reported : stateOfStatus(status, pin)
     // If the reported replica state is `unknown`, trust the peer's pin status only if that status is `pinned`. A peer
     // whose IPFS node is down still shows the status of its last pin attempt.
     return reported === 'unknown' && state !== 'pinned' ? reported : state
@@ -89,7 +89,7 @@ function countByStatus(deps: PinCountDeps, pin: Pin, { peerMap }: GlobalPinInfo)
   const sharing = sharingOf(holdings.verdicts.sharedNodes(), (peer) => {
     const reported = holdings.reports.get(peer)?.discountedStateOf(pin)
     const status = reported && isAllocatedTo(pin, peer) ? peerMap.get(peer) : undefined
-    return status === undefined ? reported : stateOfStatus(status)
+    return status === undefined ? reported : stateOfStatus(status, pin)
   })
   return countOf({ pin, replicas: states, offline, excused, sharing })
 }

@@ -127,5 +127,5 @@ it.each([
   ['context canceled', 'failed'],
 ])('the status error of a Go peer gives the reason: %s', (message, state) => {
   const error = `IPFS error (pin/add?arg=${cid}). Code: 500. Message: pin: ${message}`
-  expect(stateOfStatus({ status: TrackerStatus.pinError, error })).toBe(state)
+  expect(stateOfStatus({ status: TrackerStatus.pinError, error, timestamp: 0n }, { timestamp: 0n })).toBe(state)
 })
