@@ -129,7 +129,7 @@ export interface PinCallOptions extends PinLocalOptions {
    * CID of that want. A refusal is not final, so the node asks again while the pin is stalled.
    */
   readonly maySearch?: (block?: CidText) => Promise<boolean>
-  /** The blocks of the other members, which a node may pull before it asks IPFS nodes. They are verified. */
+  /** The blocks of the other members, which a node may pull before it asks IPFS nodes, and also if `isOffline`. They are verified. */
   readonly members?: ReadAhead | undefined
 }
 

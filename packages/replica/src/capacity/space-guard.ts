@@ -312,7 +312,7 @@ export class SpaceGuard {
   async #refuse(pin: Pin, stop: Stop, options: PinCallOptions): Promise<void> {
     const { cid } = pin
     try {
-      await this.#deps.ipfs.pin(pin, { ...options, isOffline: true })
+      await this.#deps.ipfs.pin(pin, { ...options, isOffline: true, members: undefined })
       return this.forget(cid)
     } catch (err) {
       if (!isClusterError(err, 'CONTENT_NOT_HERE') && !isNoSpaceError(err)) throw err

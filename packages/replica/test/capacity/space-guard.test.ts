@@ -57,7 +57,7 @@ class SmallIpfs extends FakeIpfs {
     return { repoSize: BigInt(this.used), storageMax: BigInt(this.limit) }
   }
 
-  override async pin({ cid }: Pin, { signal, isOffline, onProgress }: PinCallOptions = {}): Promise<void> {
+  override async pin({ cid }: Pin, { signal, isOffline, members, onProgress }: PinCallOptions = {}): Promise<void> {
     const dag = this.network.get(cid)
     if (dag === undefined) {
       await pause(this.clock, 120_000, signal)
@@ -66,7 +66,7 @@ class SmallIpfs extends FakeIpfs {
     let blocks = 0
     for (const [key, data] of dag.blocks) {
       if (!this.blocks.has(key)) {
-        if (isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid })
+        if (isOffline && members === undefined) throw new ClusterError('CONTENT_NOT_HERE', { cid })
         await this.#download(key, data, signal)
       }
       onProgress?.({ blocks: ++blocks, bytes: undefined })
@@ -158,6 +158,13 @@ describe('a pin whose root declares more than the available space', () => {
     expect(capacity.own.report()?.no_space).toEqual([
       { at: expect.any(Number), text: expect.stringContaining(large.cid) },
     ])
+  })
+
+  it('is not pulled from the members either', async () => {
+    const { ipfs, run, attempt } = setup()
+    const members = { pull: async () => [], allow: () => 0 }
+    expect(await run(attempt(ipfs.offer(await fileDag('a', 300_000)), { members }))).toMatchObject(NO_SPACE)
+    expect(ipfs.downloaded).toBeLessThan(DISK / 4)
   })
 
   it('is pinned once there is space', async () => {
