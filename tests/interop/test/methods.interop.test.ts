@@ -71,4 +71,9 @@ it('every peer-to-peer method works in both directions with the real Go service'
   await expectAllMethods(cluster, go, ids)
   expect(ipfs.counts.get('dag/import'), 'the blocks added through Go arrived').toBeGreaterThan(0)
   await expectAllMethods(cluster, ours, ids)
+  // Go's replicas count only if its statuses have the timestamps of the pins: singly for health, in a listing for the check.
+  await cluster.within(10_000, async () => {
+    expect(JSON.parse(await call(ours, 'GET', '/health/replicas'))).toMatchObject({ under_replicated: 0 })
+    expect(JSON.parse(await call(ours, 'GET', `/peers/${ours.id}/check`))).toMatchObject({ wipe: { safe: true } })
+  })
 })
