@@ -1,7 +1,5 @@
 /** A parsed changeset. */
 export interface Change {
-  /** Package names without the scope. */
-  readonly packages: readonly string[]
   readonly weight: 'major' | 'minor' | 'patch'
   readonly text: string
 }
@@ -11,44 +9,8 @@ export function parseChange(file: string): Change | undefined {
   const [, head, text = ''] = /^---\n([\s\S]*?)---\n([\s\S]*)$/.exec(file) ?? []
   if (head === undefined) return undefined
   const weight = (['major', 'minor'] as const).find((name) => head.includes(`: ${name}`)) ?? 'patch'
-  const packages = [...head.matchAll(/@cluster\/([\w-]+)/g)].map(([, name = '']) => name)
-  return { packages, weight, text: text.trim() }
+  return { weight, text: text.trim() }
 }
-
-/** Changelog groups. A change goes into the first group that matches. */
-const GROUPS: readonly (readonly [title: string, packages: readonly string[]])[] = [
-  ['ipfs-cluster-ctl', ['ctl']],
-  ['HTTP APIs and their client', ['rest-api']],
-  [
-    'Peers',
-    [
-      'service',
-      'core',
-      'account-service',
-      'publishing',
-      'replica',
-      'peer-kit',
-      'consensus-raft',
-      'consensus-crdt',
-      'pinset',
-      'accounts',
-      'webhooks',
-      'ipfs-connector',
-      'kubo-connector',
-      'host',
-      'peerstore',
-      'rpc',
-      'raft',
-    ],
-  ],
-  ['Libraries', []],
-]
-const FIXES = 'Fixed'
-
-const groupOf = ({ packages, weight }: Change): string | undefined =>
-  weight === 'patch'
-    ? FIXES
-    : GROUPS.find(([, names]) => names.length === 0 || names.some((name) => packages.includes(name)))?.[0]
 
 const UNRELEASED = '## Unreleased\n'
 
@@ -60,18 +22,17 @@ export function withSection(changelog: string, section: string): string {
   return `${[title, `${added}\n`, ...sections].join('').trimEnd()}\n`
 }
 
-/** Renders a version's section of CHANGELOG.md: major changes, then new features by group, then fixes. */
+const GROUPS = { major: 'Changed', minor: 'New', patch: 'Fixed' } as const
+
+/** A changeset that is a list adds its items to the group. Any other becomes one item. */
+const itemOf = ({ text }: Change): string =>
+  text.startsWith('- ') ? `${text}\n` : `- ${text.replace(/\n(?=.)/g, '\n  ')}\n`
+
+/** Renders a version's section of CHANGELOG.md: major changes, then new features, then fixes. */
 export function sectionOf(version: string, changes: readonly Change[]): string {
-  const listOf = (some: readonly Change[]) =>
-    some
-      .map(({ text }) => `- ${text.replace(/\n(?=.)/g, '\n  ')}\n`)
-      .sort()
-      .join('')
-  const major = changes.filter(({ weight }) => weight === 'major')
-  const others = changes.filter(({ weight }) => weight !== 'major')
-  const groups = [...GROUPS.map(([title]) => title), FIXES].flatMap((title) => {
-    const list = listOf(others.filter((change) => groupOf(change) === title))
-    return list === '' ? [] : [`### ${title}\n\n${list}`]
+  const groups = Object.entries(GROUPS).flatMap(([weight, title]) => {
+    const items = changes.filter((change) => change.weight === weight).map(itemOf)
+    return items.length === 0 ? [] : [`### ${title}\n\n${items.sort().join('')}`]
   })
-  return `## ${version}\n\n${[...(major.length > 0 ? [listOf(major)] : []), ...groups].join('\n')}`
+  return `## ${version}\n\n${groups.join('\n')}`
 }
