@@ -1,4 +1,4 @@
-import { access, mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { access, cp, mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { skipFor } from '@cluster/testkit'
@@ -7,12 +7,23 @@ import { Program } from '../../../tools/local-cluster/testing.ts'
 import { Lab } from '../lab/hosts.ts'
 import { labObstacle } from '../lab/namespace.ts'
 import { runCommand } from '../src/command.ts'
-import { ADD_A_FILE, FIRST_PEER, INSTALL, inlineCommand, NEW_MACHINE, ROOT, START } from '../src/readme.ts'
+import {
+  ADD_A_FILE,
+  createReader,
+  FIRST_PEER,
+  INSTALL,
+  inlineCommand,
+  NEW_MACHINE,
+  ROOT,
+  START,
+  USE_S3,
+} from '../src/readme.ts'
+import { NO_METADATA_SERVICE, needsPrograms } from '../src/s3-clients.ts'
 
 /*
  * Runs what `readme.smoke.test.ts` cannot: the install in a fresh clone of the last commit, with this machine's npm, and
- * the commands for three machines. They use the default ports, so each machine is a network namespace. It has no way
- * out, so a command that downloads anything fails.
+ * the commands for S3 and for three machines. The latter use the default ports, so each machine is a network namespace.
+ * It has no way out, so a command that downloads anything fails.
  */
 
 const INSTALL_MS = 600_000
@@ -96,4 +107,15 @@ describe('in a fresh clone', skipFor(await labObstacle()), () => {
     expect(await first.run('npx ipfs-cluster-ctl --version')).toContain('ipfs-cluster-ctl version')
     await expect(access(join(cwd, 'programs'))).rejects.toThrow('ENOENT')
   })
+})
+
+it('rclone stores a folder in the local cluster, and ctl reads its objects', needsPrograms('rclone'), async () => {
+  const { home, run, start } = await createReader()
+  await cp(join(ROOT, 'docs'), join(home, 'docs'), { recursive: true })
+  await using cluster = start(inlineCommand('npx pnpm start --account alice'))
+  await cluster.printed('Ctrl-C to stop')
+
+  const listing = await run(`${NO_METADATA_SERVICE}\n${USE_S3}\nrclone check --download docs cluster:docs`)
+  const [cid] = /\bbaf\w+(?=.* README\.md$)/m.exec(listing) ?? []
+  await run(`. .cluster/env; ipfs-cluster-ctl cat ${cid} | cmp - docs/README.md`)
 })
