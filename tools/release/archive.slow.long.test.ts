@@ -56,7 +56,7 @@ it('the documented commands remove everything that the archive installed, and no
     const [, script = ''] = /```sh\n(.*?)```/s.exec(page.slice(page.indexOf(words))) ?? []
     const local = script.replaceAll('sudo ', '').replaceAll('/usr/local', '"$PREFIX"')
     expect(local, 'only the temporary prefix is touched').not.toMatch(/\s[/~]|\.\./)
-    execFileSync('sh', ['-ec', local.replace(/-\d+\.\d+\.\d+-/, `-${version}-`)], {
+    execFileSync('sh', ['-ec', local.replace('VERSION', version)], {
       cwd: folder,
       env: { PATH: process.env.PATH, PREFIX: prefix },
     })

@@ -1,6 +1,6 @@
 /** The titles of the pages in `docs` that the peers' messages cite. */
 export const MANUAL_TITLES: Readonly<Record<string, string>> = {
-  'operations/backup': 'Backup and restore',
+  'operations/backup': 'Backing up and restoring the pinset',
   'operations/consensus': 'Choosing a consensus mode',
   'operations/dead-machine': 'Replace a dead machine',
   'operations/failures': 'Peer failures and maintenance',
