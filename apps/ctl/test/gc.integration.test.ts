@@ -46,3 +46,11 @@ it('gives scripts the bytes on stderr, or in JSON', async () => {
     stderr: '',
   })
 })
+
+it('does not count removed blocks as freed while they are on the disk', async () => {
+  const { api, host } = await startCluster()
+  api.garbage = (await api.repoGc()).map((each) => ({ ...each, more: 2, freedBytes: 0, unusedBytes: 6_000_000 }))
+  expect((await runProgram(['-l', host, 'ipfs', 'gc'])).stderr).toMatch(
+    /^one: freed 0 B \(2 blocks\), 6\.0 MB of removed blocks are still on the disk\n.*once a quarter/s,
+  )
+})

@@ -264,6 +264,11 @@ export interface GcOptions extends BlockPutOptions {
   ) => Promise<Uint8Array | undefined>
   /** May be called once no more blocks will be removed. Freeing their space can take much longer. */
   readonly onSwept?: () => void
+  /**
+   * For a node whose files shrink later than its `repoSize`. It reports last by how much they have shrunk, and about how
+   * much of them removed blocks still take.
+   */
+  readonly onSpace?: (space: { readonly freedBytes: number; readonly unusedBytes: number }) => void
 }
 
 export interface ConnectOptions extends AbortOptions {

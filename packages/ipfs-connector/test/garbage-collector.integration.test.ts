@@ -77,6 +77,25 @@ it('does not rewrite a pack for a few bytes while there is space', async () => {
   expect(writev).not.toHaveBeenCalled()
 })
 
+it('reports as freed only what the pack files have lost, and the rest as unused', async () => {
+  const folder = await tempFolder()
+  const ipfs = await startNode(folder)
+  const [kept, large, small] = [rawBlock('k'.repeat(100_000)), rawBlock('l'.repeat(100_000)), rawBlock('small')]
+  await ipfs.blockPut(stream([small, kept, large]))
+  for (const { cid } of [kept, large]) await ipfs.pin(pinOf(cid))
+  const onSpace = vi.fn()
+  const before = await packBytes(join(folder, 'repo'))
+  await Array.fromAsync(ipfs.repoGc({ onSpace }))
+  expect(await packBytes(join(folder, 'repo'))).toBe(before)
+  expect(onSpace).toHaveBeenLastCalledWith({ freedBytes: 0, unusedBytes: headerBytesOf(stored(small).key) + 5 })
+
+  await ipfs.unpin(large.cid)
+  await Array.fromAsync(ipfs.repoGc({ onSpace }))
+  const freedBytes = before - (await packBytes(join(folder, 'repo')))
+  expect(freedBytes).toBeGreaterThan(100_000)
+  expect(onSpace).toHaveBeenLastCalledWith({ freedBytes, unusedBytes: 0 })
+})
+
 it.each([false, true])('a forced collection removes the bytes, or says why not (damaged: %s)', async (isDamaged) => {
   const folder = await tempFolder()
   const ipfs = await startNode(folder)

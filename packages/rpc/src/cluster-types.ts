@@ -199,9 +199,10 @@ const repoGcFields: FieldsFor<Omit<RepoGc, 'isForced'>> = {
   peer: optional('p', peerId()),
   peername: optional('pn', text()),
   keys: field('k', array(struct('ugorji', gcKeyFields), { maxLength: 10_000_000 })),
-  // Go peers do not know the next three fields, and skip them.
+  // Go peers do not know the next four fields, and skip them.
   more: optional('more', uint()),
   freedBytes: optional('freed', nullable(uint())),
+  unusedBytes: optional('unused', nullable(uint())),
   heldBytes: optional('held', nullable(uint())),
   error: optional('e', text()),
 }

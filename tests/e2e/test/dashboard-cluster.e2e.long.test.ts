@@ -127,7 +127,7 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
     await see('No fault was found on 3 peers.')
     await see(`${PINS} pins, ${PINS} blocks read`)
     await collectGarbage()
-    await see(/Removed [1-9]\d* blocks? \([\d.]+ k?B\) on 3 peers/)
+    await see(/Removed [1-9]\d* blocks? \([\d.]+ k?B freed\) on 3 peers/)
   })
 
   it('does not take a truncated garbage collection for a complete one', async () => {

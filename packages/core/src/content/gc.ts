@@ -59,7 +59,7 @@ export async function* collectWithProgress(
   let left = peers.length
   for (const peer of peers) {
     yield [{ peer, peername: nameOf(deps, peer), isDone: false, removed: 0, error: '', left }]
-    const { peername, keys, more, error, freedBytes, heldBytes } = await collectOn(deps, peer, options)
+    const { peername, keys, more, error, freedBytes, unusedBytes, heldBytes } = await collectOn(deps, peer, options)
     const failed = keys.filter((key) => key.error !== '')
     const removed = keys.length - failed.length + more
     yield [
@@ -71,6 +71,7 @@ export async function* collectWithProgress(
         error: error || (failed[0]?.error ?? ''),
         left: --left,
         freedBytes,
+        unusedBytes,
         heldBytes,
       },
     ]
@@ -106,8 +107,9 @@ export async function collectLocalGarbage(
     result.error ||= key.error
   }
   try {
-    const { freedBytes } = await collectBlocks(deps, isForced ? 'forced' : 'manual', { ...options, onKey })
+    const { freedBytes, unusedBytes } = await collectBlocks(deps, isForced ? 'forced' : 'manual', { ...options, onKey })
     if (freedBytes !== undefined) result.freedBytes = freedBytes
+    if (unusedBytes) result.unusedBytes = unusedBytes
     const { heldBytes } = deps.capacity.own
     if (heldBytes !== undefined && (await holdsRemovedPins(deps, options))) result.heldBytes = Math.round(heldBytes)
   } catch (err) {

@@ -45,8 +45,10 @@ export interface CollectDeps extends PlanDeps {
 export interface Collected {
   /** See `CollectionPlan`. */
   readonly unconfirmed: readonly CidText[]
-  /** The number of bytes by which `ipfs gc` has shrunk the repository, if IPFS tells its size. */
+  /** The disk space that `ipfs gc` has freed, if IPFS tells its size. */
   readonly freedBytes: number | undefined
+  /** The disk space that removed blocks still take. */
+  readonly unusedBytes?: number
 }
 
 /**
@@ -77,12 +79,14 @@ export async function collectBlocks(
     void measure()
     held.dispose()
   }
-  for await (const key of sweep(deps, collection, plan, { ...options, indexVersion, onSwept })) onKey?.(key)
+  const onDisk: Partial<Collected> = {}
+  const onSpace: GcOptions['onSpace'] = (space) => Object.assign(onDisk, space)
+  for await (const key of sweep(deps, collection, plan, { ...options, indexVersion, onSwept, onSpace })) onKey?.(key)
   const left = await measure()
   held.dispose()
   await onCollected?.()
   const freedBytes = before === undefined || left === undefined ? undefined : Math.max(before - left, 0)
-  return { unconfirmed: plan.unconfirmed, freedBytes }
+  return { unconfirmed: plan.unconfirmed, freedBytes, ...onDisk }
 }
 
 /** Pins what the pinset needs, and reads the holds. What it pauses for that stays so until `held` is disposed of. */
@@ -138,7 +142,7 @@ async function* sweep(
   deps: CollectDeps,
   collection: CollectionHolds,
   { blocks, leased, roots }: CollectionPlan,
-  options: Pick<GcOptions, 'signal' | 'indexVersion' | 'onSwept'>,
+  options: Pick<GcOptions, 'signal' | 'indexVersion' | 'onSwept' | 'onSpace'>,
 ): AsyncIterable<GcKey> {
   const { ipfs, store, logger } = deps
   const { kind, takeAdded } = collection

@@ -60,6 +60,16 @@ describe('garbage collection', () => {
     expect(await world.first.cluster.repoGc()).toMatchObject([{ freedBytes: 0 }, { freedBytes: 300 }])
   })
 
+  it('reports the space on the disk instead, where the files of a node shrink later', async () => {
+    world = await World.start(2)
+    world.peer(1).ipfs.repoGc = async function* (options) {
+      this.repo = { ...this.repo, repoSize: this.repo.repoSize - 300n }
+      yield { key: a, error: '' }
+      options?.onSpace?.({ freedBytes: 100, unusedBytes: 200 })
+    }
+    expect((await world.first.cluster.repoGc())[1]).toMatchObject({ freedBytes: 100, unusedBytes: 200 })
+  })
+
   it('blocks pinning while it runs', async () => {
     world = await World.start(1)
     const { cluster, ipfs } = world.first

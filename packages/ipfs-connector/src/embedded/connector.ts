@@ -423,6 +423,7 @@ export class EmbeddedConnector implements IpfsConnector {
     await unlessAborted(compacted, wait.signal).catch((err: unknown) => {
       if (!wait.hasPassed) throw err
     })
+    options.onSpace?.(repo.sweeper.space)
   }
 
   async resolve(path: string, options: ResolveNameOptions = {}): Promise<CidText> {

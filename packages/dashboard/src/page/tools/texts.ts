@@ -3,9 +3,8 @@ import { bytes, count } from '../../format.ts'
 
 const pins = (n: number) => count(n, 'pin', 'pins')
 const peers = (n: number) => count(n, 'peer', 'peers')
-/** The size of the removed blocks. An embedded node may return their disk space only later. */
 const blocksOf = (n: number, size: number | undefined) =>
-  `${count(n, 'block', 'blocks')}${size === undefined ? '' : ` (${bytes(size)})`}`
+  `${count(n, 'block', 'blocks')}${size === undefined ? '' : ` (${bytes(size)} freed)`}`
 
 export const toolTexts = {
   title: 'Tools',
@@ -52,8 +51,8 @@ export const toolTexts = {
     interrupted: 'the response ended before the last peer had finished',
     done: (blocks: number, n: number, size?: number) => `Removed ${blocksOf(blocks, size)} on ${peers(n)}.`,
     incomplete: (n: number) => `It failed on ${peers(n)}.`,
-    removed: ({ removed, freedBytes, heldBytes }: GcProgress) =>
-      `${blocksOf(removed, freedBytes)} removed.${heldBytes ? ` About ${bytes(heldBytes)} stay for the grace period.` : ''}`,
+    removed: ({ removed, freedBytes, unusedBytes, heldBytes }: GcProgress) =>
+      `Removed ${blocksOf(removed, freedBytes)}.${unusedBytes ? ` Removed blocks still take ${bytes(unusedBytes)} of the disk.` : ''}${heldBytes ? ` About ${bytes(heldBytes)} stay for the grace period.` : ''}`,
     failed: 'The garbage collection did not finish. Some peers may have run it.',
     cancelled: 'Cancelled. Some peers may have collected their garbage already.',
   },

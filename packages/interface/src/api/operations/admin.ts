@@ -162,7 +162,11 @@ const moves = s.named('Moves', () =>
 export interface Moves extends s.Infer<typeof moves> {}
 
 const gcBytes = {
-  freedBytes: s.optional(s.count, 'by how much the repository has shrunk; absent if the peer cannot tell'),
+  freedBytes: s.optional(s.count, 'the disk space that was freed; absent if the peer cannot tell'),
+  unusedBytes: s.optional(
+    s.count,
+    'approximate disk space that removed blocks still take in the pack files of an embedded node; absent if none',
+  ),
   heldBytes: s.optional(s.count, 'approximate size of the removed content that stays pinned for its grace period'),
 }
 

@@ -89,6 +89,8 @@ export class BlockStore {
   readonly recounts = new Turns()
   /** The running sweep, with the blocks that have been stored since it began. */
   sweep: { readonly newKeys: KeySet; readonly ended: Promise<void> } | undefined
+  /** The disk space that compactions have freed since the start. */
+  returnedBytes = 0
   /** The records that are not durable, and so not in the index. All are in the active pack. */
   readonly #unsynced = new Map<BlockKey, Location>()
   #unsyncedBytes = 0

@@ -105,6 +105,8 @@ export async function rewrite(store: BlockStore, pack: number, signal: AbortSign
       if (index.reindexFrom !== undefined) return undefined
       await packs.shrink(pack, length)
       isShorter = true
+      store.returnedBytes +=
+        before - length - last.blocks.reduce((sum, { key, data }) => sum + headerBytesOf(key) + data.length, 0)
     } finally {
       if (!isShorter) index.setLength(pack, before)
     }

@@ -25,6 +25,8 @@ export class Sweeper {
   readonly #hasIntactIndex: () => Promise<boolean>
   /** The packs in which the last sweep has found unused space. */
   #left: PackUsage[] = []
+  /** What the last sweep has found, and what had been freed before it. */
+  #last: { readonly usages: PackUsage[]; readonly returnedBytes: number } = { usages: [], returnedBytes: 0 }
   #compaction: { readonly control: AbortController; readonly done: Promise<void> } | undefined
 
   constructor(store: BlockStore, hasIntactIndex: () => Promise<boolean>) {
@@ -44,6 +46,7 @@ export class Sweeper {
     // A compaction would move garbage to packs that the sweep has passed. The sweep finds its remaining work again.
     await this.stop()
     await this.#assertIntactIndex()
+    this.#last = { usages: [], returnedBytes: store.returnedBytes }
     const newKeys = new KeySet()
     const end = Promise.withResolvers<void>()
     store.sweep = { newKeys, ended: end.promise }
@@ -67,6 +70,16 @@ export class Sweeper {
     })
     this.#compaction = { control, done }
     return done
+  }
+
+  /** By how much the packs have shrunk since the last sweep began, and how much of them it has left unused. */
+  get space(): { readonly freedBytes: number; readonly unusedBytes: number } {
+    const { index, returnedBytes } = this.#store
+    const freedBytes = returnedBytes - this.#last.returnedBytes
+    const { usages } = this.#last
+    const unused = usages.reduce((sum, { length, used }) => sum + length - used, 0)
+    const isAnyLeft = usages.some(({ pack }) => index.lengths.has(pack))
+    return { freedBytes, unusedBytes: isAnyLeft ? Math.max(unused - freedBytes, 0) : 0 }
   }
 
   async stop(): Promise<void> {
@@ -124,6 +137,7 @@ export class Sweeper {
       // Deleting a whole pack is quick. Moving blocks is not, and a collection holds up pins and adds.
       if (usage.used === 0 || (await isShortOfSpace(store))) await compact(store, usage, signal)
       this.#left.push(usage)
+      this.#last.usages.push(usage)
     }
     await store.turns.run(() => store.flushToFree())
   }
