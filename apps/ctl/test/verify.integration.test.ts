@@ -73,6 +73,15 @@ async function clusterThatFinds(check: PinsetCheck) {
   return { api, ctl: (...args: string[]) => runProgram(['-l', host, ...args]) }
 }
 
+it('verify says how many pins a sample has not read in full, and how to read them', async () => {
+  const { ctl } = await clusterThatFinds({ ...INTACT, partlyRead: 18 })
+  expect(await ctl('verify')).toEqual({
+    code: 0,
+    stdout: 'two: 20 pins (18 not read in full), 1 block read back (5 B): OK\n',
+    stderr: expect.stringContaining('add --full'),
+  })
+})
+
 describe('verify does not report OK', () => {
   it('while a pin is still being pinned', async () => {
     const { ctl } = await clusterThatFinds({ ...INTACT, pending: 1 })

@@ -129,7 +129,7 @@ export async function readBack(
     forgetsLeaves: memory !== undefined,
     signal,
     visit: (cid, _key, isLeaf, signal) => visit(cid, isLeaf, signal),
-    links: isWhole ? links : (cid, data) => pickRandom(links(cid, data)),
+    links: isWhole ? links : (cid, data) => pickRandom(links(cid, data), result),
   }
   await walkDag(
     resumable ? resumableWalk(walk, resumable) : { ...walk, ...(repair && { concurrency: REPAIR_CONCURRENCY }) },
@@ -155,7 +155,8 @@ function unknownHashOf(cid: CID): string {
   return `block ${cid} was not compared with its hash: hash function 0x${code.toString(16)} with ${size} bytes of output is not supported`
 }
 
-const pickRandom = (links: readonly CID[]): readonly CID[] => {
+const pickRandom = (links: readonly CID[], result: ReadBack): readonly CID[] => {
+  if (links.length > 1) result.isPartial = true
   const at = links.length === 0 ? 0 : randomInt(links.length)
   return links.slice(at, at + 1)
 }

@@ -196,6 +196,8 @@ export interface ReadBack {
   why: string
   /** Set if a stored block is corrupt. Corruption is a fault even during pinning, when missing blocks are normal. */
   hasCorruptBlock?: true
+  /** Set if a read of one path has left out blocks. */
+  isPartial?: true
   /** The files and directories that have bad blocks, as paths within the pin. The root is `/`. */
   damagedPaths?: readonly string[]
   /** The files and directories whose blocks are intact, but not valid UnixFS. `why` describes the first. */

@@ -16,8 +16,9 @@ from disk, and verifies their hashes. Missing and corrupt blocks are fetched fro
 peers; "status" shows the progress. Up to 20 damaged files are named for each item.
 It also decodes the blocks, and names the files that are malformed, with the fix.
 
-With a CID, every block of that item is read. Without one, a sample of blocks from up to
-1,000 items is read. With --full, every block of every item is read, which can take hours.
+With a CID, every block of that item is read. Without one, a sample is read: the blocks
+on one path through each of about 1,000 items. With --full, every block of every item is
+read, which can take hours.
 
 Unless --local is given, it then reports pins that are under-replicated or unavailable.
 Pins that are added while it runs are ignored.
@@ -39,13 +40,15 @@ codec or hash function is not supported.`
     const { client, out } = session
     const cid = args.cid === undefined ? undefined : await resolveCid(session, args.cid)
     const options = { isWhole: flags.full, local: flags.local, ...(cid !== undefined && { cid }) }
-    let isOk = true
+    let [isOk, isSample] = [true, false]
     let counted: ReplicaHealth | undefined
     for await (const check of client.verify(options)) {
       isOk &&= isClean(check)
+      isSample ||= Boolean(check.partlyRead)
       counted = check.replicas
       await out.item(check, ROUTES.verify.answer.codec, checkText)
     }
+    if (isSample && !out.isJson) process.stderr.write('This was a sample. To read every block, add --full.\n')
     const shortage = flags.local ? undefined : await shortageOf(client, cid, counted)
     // With JSON output, report under-replication on stderr, so that stdout contains only the per-peer results.
     if (shortage !== undefined && out.isJson) process.stderr.write(`${shortage}\n`)

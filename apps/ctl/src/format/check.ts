@@ -15,11 +15,15 @@ export const isClean = ({ error, faults, pending, malformed, notChecked }: Pinse
 
 /** Formats one peer's `verify` result. */
 export function checkText(check: PinsetCheck): string {
-  const { peer, peername, pins, pending, blocks, bytes, faults, more, malformed, notChecked } = check
-  const waiting = pending === 0 ? '' : ` (${pending.toLocaleString('en')} still being pinned)`
+  const { peer, peername, pins, pending, partlyRead, blocks, bytes, faults, more, malformed, notChecked } = check
+  const parts = [
+    pending > 0 && `${pending.toLocaleString('en')} still being pinned`,
+    partlyRead && `${partlyRead.toLocaleString('en')} not read in full`,
+  ].filter(Boolean)
+  const caveats = parts.length === 0 ? '' : ` (${parts.join(', ')})`
   const read = `${count(blocks, 'block')} read back (${humanBytes(BigInt(bytes))})`
   return [
-    `${peername || peer}: ${count(pins, 'pin')}${waiting}, ${read}: ${outcomeOf(check)}`,
+    `${peername || peer}: ${count(pins, 'pin')}${caveats}, ${read}: ${outcomeOf(check)}`,
     ...pinLines('>', faults, more),
     ...(malformed ? pinLines('!', malformed.examples, malformed.count - malformed.examples.length, 'malformed') : []),
     ...(notChecked === undefined

@@ -154,6 +154,8 @@ export const connectorSuite = (
       const whole = { blocks: 4, bytes, repaired: 0, bad: 0, why: '' }
       expect(await a.readBack?.(recursive(root), { isWhole: true })).toMatchObject(whole)
       expect(await a.readBack?.(recursive(root))).toMatchObject({ blocks: 2, bad: 0 })
+      expect((await a.readBack?.(recursive(root), {}))?.isPartial).toBe(true)
+      expect((await a.readBack?.(direct(root), {}))?.isPartial).toBeUndefined()
       expect(await a.readBack?.(direct(root), { isWhole: true })).toMatchObject({ blocks: 1, bad: 0 })
     })
 

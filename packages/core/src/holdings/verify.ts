@@ -206,6 +206,7 @@ export async function verifyHere(
   // A peer that lacks the pins would find nothing wrong.
   await deps.policy.awaitKnownWrites(options)
   const check = emptyCheck(self, identity.current.peername)
+  if (!isWhole && cid === undefined) check.partlyRead = 0
   const none = (): { count: number; examples: PinFault[] } => ({ count: 0, examples: [] })
   const found = { fault: none(), malformed: none(), notChecked: none() }
   const isRead = (): boolean => isWhole || cid !== undefined || random.next() * state.count < SAMPLES
@@ -329,6 +330,7 @@ async function readPin(
   hasFailed: boolean,
   { isRead, isWhole, client, pass, check, options }: Inspection,
 ) {
+  if (!isRead) check.partlyRead = (check.partlyRead ?? 0) + 1
   const pin = isRead ? await state.get(cid) : undefined
   if (pin === undefined) return undefined
   try {
@@ -337,6 +339,7 @@ async function readPin(
     const found = await checker.check(pin, { ...options, ...how, depth, priority: 'verify' })
     check.blocks += found.blocks
     check.bytes += found.bytes
+    if (found.isPartial) check.partlyRead = (check.partlyRead ?? 0) + 1
     return found
   } catch (err) {
     options.signal?.throwIfAborted()

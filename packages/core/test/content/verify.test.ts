@@ -36,6 +36,18 @@ describe('comparing the pinset with what IPFS holds', () => {
     expect(await verified({ cid: a })).toMatchObject([{ pins: 1 }, { pins: 1 }])
   })
 
+  it('counts the pins of which a sample leaves blocks unread', async () => {
+    await pinned(1)
+    const { ipfs } = world.first
+    const readBack = ipfs.readBack.bind(ipfs)
+    ipfs.readBack = async (pin, options) => ({
+      ...(await readBack(pin, options)),
+      ...(pin.cid === a && !options?.isWhole && { isPartial: true as const }),
+    })
+    expect(await verified()).toMatchObject([{ pins: 2, partlyRead: 1 }])
+    expect((await verified({ isWhole: true }))[0]?.partlyRead).toBeUndefined()
+  })
+
   it('counts only the pins that existed when it started, even if they are written again', async () => {
     await pinned(2)
     const { cluster } = world.first

@@ -26,7 +26,8 @@ export const toolTexts = {
     start: 'Verify',
     progress: (done: number, all: number) => `${done} of ${peers(all)} finished.`,
     clean: (n: number, isFull: boolean) =>
-      `No fault was found on ${peers(n)}${isFull ? '' : ' in the sample, which leaves most blocks of large pins unread'}.`,
+      `No fault was found on ${peers(n)}${isFull ? '' : ' in the sample, which has left blocks unread'}.`,
+    partlyRead: (n: number) => `${count(n, 'pin was', 'pins were')} not read in full.`,
     unclean: (n: number, all: number) => `${n} of ${peers(all)} had faults or could not be fully checked.`,
     failed: 'The verification did not finish.',
     cancelled: 'Cancelled before all peers had finished.',

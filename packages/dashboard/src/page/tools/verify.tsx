@@ -41,9 +41,21 @@ const withOutlook = (fault: PinFault): PinFault =>
     ? fault
     : { ...fault, why: `${fault.why.replace(/\.$/, '')}. ${fault.hasCopy ? t.repairing : t.noCopy}` }
 
-const Detail = ({ error, pins, blocks, bytes: size, pending, faults, more, malformed, notChecked }: PinsetCheck) => (
+const Detail = ({
+  error,
+  pins,
+  blocks,
+  bytes: size,
+  partlyRead,
+  pending,
+  faults,
+  more,
+  malformed,
+  notChecked,
+}: PinsetCheck) => (
   <>
     {error === '' ? t.read(pins, blocks, bytes(size)) : <PeerError error={error} />}
+    {partlyRead ? ` ${t.partlyRead(partlyRead)}` : ''}
     {pending > 0 && ` ${t.pending(pending)}`}
     {faults.length > 0 && ` ${t.faults(faults.length + more)}`}
     <PinExamples count={faults.length + more} examples={faults.map(withOutlook)} />
@@ -57,7 +69,8 @@ const Detail = ({ error, pins, blocks, bytes: size, pending, faults, more, malfo
 function summaryOf({ isFull, checks, replicas }: Verification, peers: number) {
   if (replicas === undefined) return { text: t.progress(checks.length, peers), part: checks.length / peers }
   const unclean = checks.filter((check) => outcomeOf(check) !== 'ok').length
-  const sentences = [unclean === 0 ? t.clean(checks.length, isFull) : t.unclean(unclean, checks.length)]
+  const isAllRead = isFull || checks.every(({ partlyRead }) => partlyRead === 0)
+  const sentences = [unclean === 0 ? t.clean(checks.length, isAllRead) : t.unclean(unclean, checks.length)]
   for (const kind of ['underReplicated', 'unavailable'] as const)
     if (replicas[kind] > 0) sentences.push(`${texts.finding[kind](replicas[kind])}.`)
   return { text: sentences.join(' '), isFaulty: unclean > 0 || replicas.underReplicated > 0 }

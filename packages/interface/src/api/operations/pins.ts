@@ -159,6 +159,7 @@ const pinsetCheck = s.named('PinsetCheck', () =>
     pending: s.doc(s.count, 'how many of the allocated pins are still being pinned'),
     blocks: s.doc(s.count, 'number of blocks read back from disk'),
     bytes: s.int64,
+    partlyRead: s.optional(s.count, 'only for a sample: the number of pins of which it has left blocks unread'),
     faults: s.doc(pinFaults, 'problems found; the peer repairs those with `has_copy`, and keeps trying the others'),
     more: s.doc(s.count, 'number of faults omitted from `faults`, which is capped at 1,000'),
     notChecked: s.optional(

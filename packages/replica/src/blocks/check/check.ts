@@ -22,7 +22,7 @@ export interface CheckOptions extends AbortOptions, Pick<ReadBackOptions, 'pass'
 }
 
 export interface CheckResult
-  extends Pick<ReadBack, 'blocks' | 'bytes' | 'why' | 'notChecked' | 'damagedPaths' | 'malformed'> {
+  extends Pick<ReadBack, 'blocks' | 'bytes' | 'why' | 'isPartial' | 'notChecked' | 'damagedPaths' | 'malformed'> {
   /** `damaged`: a repair has begun. `incomplete`: blocks are bad, but this peer does not claim to have a replica. */
   readonly verdict: 'intact' | 'damaged' | 'incomplete'
   /** Set if this is the result of an earlier read. */
