@@ -60,7 +60,14 @@ export interface StateReader {
  * `operation` the `WriteOptions.operation` of its write.
  */
 export type StateChange =
-  | { readonly type: 'pin'; readonly index: number; readonly pin: Pin; readonly operation?: string | undefined }
+  | {
+      readonly type: 'pin'
+      readonly index: number
+      readonly pin: Pin
+      readonly operation?: string | undefined
+      /** Set if the CID was in the pinset before. The timestamp does not tell, since a repair may renew it. */
+      readonly isUpdate?: true | undefined
+    }
   | { readonly type: 'unpin'; readonly index: number; readonly cid: CidText; readonly operation?: string | undefined }
   /** A snapshot has replaced the entire state, so listeners must resynchronize. */
   | { readonly type: 'replaced'; readonly index: number }

@@ -248,13 +248,13 @@ export class PinStore implements Pinset {
   async commit(writes: readonly PinWrite[], applied: number, rows: readonly RowWrite[] = []): Promise<void> {
     const records = await this.#recordsOf(writes)
     // No `await` until the index has advanced: a flush in between would store changes that a restart applies again.
-    this.#applyWrites(writes, records)
+    const changes = this.#applyWrites(writes, records)
     for (const { key, value } of rows)
       this.#unwritten.put(rowId(key), { key: rowKey(key), value: value === undefined ? undefined : Buffer.from(value) })
     this.#applied = applied
     this.#digests.advance(applied)
     if (rows.length > 0) this.#rowListeners.notify(rows)
-    if (writes.length > 0) this.#listeners.notify(writes.map(changeOf))
+    if (writes.length > 0) this.#listeners.notify(changes)
     await (this.#waitingBytes >= WAITING_BYTES_MAX ? this.#unwritten.flush() : this.#unwritten.room())
   }
 
@@ -406,7 +406,8 @@ export class PinStore implements Pinset {
     if (this.#stored !== this.#applied || !this.#unwritten.isEmpty) await this.#unwritten.flush()
   }
 
-  #applyWrites(writes: readonly PinWrite[], records: Map<CidText, Uint8Array | undefined>): void {
+  #applyWrites(writes: readonly PinWrite[], records: Map<CidText, Uint8Array | undefined>): StateChange[] {
+    const changes: StateChange[] = []
     for (const write of writes) {
       const { index, cid, key, value } = write
       const before = records.get(cid)
@@ -419,7 +420,9 @@ export class PinStore implements Pinset {
       this.#everHeld?.add(cid)
       this.#unwritten.put(cid, write)
       this.#waitingBytes += (before?.length ?? 0) + (value?.length ?? 0)
+      changes.push(changeOf(write, before !== undefined))
     }
+    return changes
   }
 
   async #write(writes: ReadonlyMap<string, Stored>): Promise<void> {
@@ -465,5 +468,7 @@ export class PinStore implements Pinset {
   }
 }
 
-const changeOf = ({ index, cid, pin, operation }: PinWrite): StateChange =>
-  pin === undefined ? { type: 'unpin', index, cid, operation } : { type: 'pin', index, pin, operation }
+const changeOf = ({ index, cid, pin, operation }: PinWrite, existed: boolean): StateChange =>
+  pin === undefined
+    ? { type: 'unpin', index, cid, operation }
+    : { type: 'pin', index, pin, operation, isUpdate: existed || undefined }

@@ -176,7 +176,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(changes).toEqual([
         { type: 'pin', index: 1, pin: asStored(pin) },
         { type: 'unpin', index: 2, cid: cidOf(2) },
-        { type: 'pin', index: 3, pin: asStored({ ...pin, name: 'two' }) },
+        { type: 'pin', index: 3, pin: asStored({ ...pin, name: 'two' }), isUpdate: true },
       ])
       expect((await Promise.all(seen)).map((found) => found?.name)).toEqual(['two', 'two'])
     })

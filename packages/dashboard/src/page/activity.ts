@@ -4,7 +4,7 @@ export interface SeenChange {
   readonly change: StateChange
   /** Undefined if the change was made before the page was opened. */
   readonly seenAt: number | undefined
-  /** Whether an existing pin was edited or reallocated. The change itself looks like that of a new pin. */
+  /** Whether an existing pin was edited or reallocated. The repeated writes of a new pin do not count. */
   readonly isUpdate?: boolean
 }
 
@@ -21,6 +21,8 @@ export const isVersion = (pin: Pin): boolean => pinViews(pin).requesters.include
 export const cidOf = (change: StateChange): string | undefined =>
   change.type === 'pin' ? change.pin.cid : change.type === 'unpin' ? change.cid : undefined
 
+const writtenAt = ({ timestamp = 0n }: Pin): number => millisOf(timestamp)
+
 /** Adds a change to the recent activity, which is newest first. */
 export function withChange(activity: readonly SeenChange[], seen: SeenChange): readonly SeenChange[] {
   const { change, seenAt } = seen
@@ -31,9 +33,26 @@ export function withChange(activity: readonly SeenChange[], seen: SeenChange): r
   // A move or an edit keeps the timestamp, so the line that says when the pin was made is still true.
   if (change.type === 'pin' && before !== undefined && before.timestamp === change.pin.timestamp && !listed?.isUpdate)
     return activity.map((each) => (each === listed ? { ...each, change } : each))
-  const madeAt = change.type === 'pin' && listed?.change.type !== 'unpin' ? (before ?? change.pin).timestamp : undefined
-  const isUpdate = madeAt !== undefined && seenAt !== undefined && seenAt - millisOf(madeAt) > NEW_MS
+  const isUpdate =
+    change.type === 'pin' &&
+    change.isUpdate === true &&
+    (before === undefined ||
+      listed?.isUpdate === true ||
+      (seenAt ?? writtenAt(change.pin)) - writtenAt(before) > NEW_MS)
   // One upload may write its pin several times.
   const others = activity.filter((each) => each.change.type !== change.type || cidOf(each.change) !== cidOf(change))
   return [{ ...seen, isUpdate }, ...others].slice(0, MAX_CHANGES)
 }
+
+/**
+ * Corrects a list of the pins with the newest timestamps by a change from before it was read, oldest first. A repair
+ * renews the timestamp of a pin without a name, so the first write of about that time tells whether the pin is new.
+ */
+export const withEarlierChange = (activity: readonly SeenChange[], earlier: StateChange): readonly SeenChange[] =>
+  activity.map((each) => {
+    const { change } = each
+    if (change.type !== 'pin' || earlier.type !== 'pin' || each.isUpdate !== undefined) return each
+    const { pin, isUpdate = false } = earlier
+    const isOfLine = pin.cid === change.pin.cid && writtenAt(change.pin) - writtenAt(pin) <= NEW_MS
+    return isOfLine && pin.name === '' ? { ...each, isUpdate } : each
+  })

@@ -9,7 +9,7 @@ import {
 } from '@cluster/interface'
 import { effect, signal } from '@preact/signals'
 import { useMemo } from 'preact/hooks'
-import { cidOf, isInternal, type SeenChange, withChange } from './activity.ts'
+import { cidOf, isInternal, type SeenChange, withChange, withEarlierChange } from './activity.ts'
 import { SORTED_MAX } from './pin-source.ts'
 import { needsLogin, server } from './server.ts'
 
@@ -19,6 +19,8 @@ export const timeOf = ({ change, seenAt, isUpdate }: SeenChange): number | undef
 
 /** How many earlier pinset changes are shown, in addition to those that happen while the page is open. */
 const BACKFILL = 12
+/** How many earlier changes are searched for the repairs among those. */
+const LOOK_BACK = 500
 const RETRY_MS = 2_000
 /** The most internal pins of each kind that the page lists when it is opened. */
 const INTERNAL_MAX = 10_000
@@ -57,6 +59,7 @@ export const onChange = (listener: Listener): (() => void) => {
 export async function followChanges(): Promise<never> {
   let since: number | undefined
   let openedAt: number | undefined
+  let isListed = false
   for (;;) {
     await whenVisible()
     const hidden = new AbortController()
@@ -68,12 +71,13 @@ export async function followChanges(): Promise<never> {
         const isSmall = await listInternal(hidden.signal)
         const before = isSmall ? await latestPins(hidden.signal) : undefined
         openedAt = appliedIndex
-        since = before === undefined ? Math.max(1, appliedIndex - BACKFILL) : appliedIndex
+        isListed = before !== undefined
+        since = Math.min(appliedIndex, Math.max(1, appliedIndex - (isListed ? LOOK_BACK : BACKFILL)))
         changes.value = before ?? []
       }
       for await (const change of server.changes({ since, signal: hidden.signal })) {
         since = change.index
-        show(change, change.index > openedAt ? Date.now() : undefined)
+        receive(change, change.index > openedAt ? Date.now() : undefined, isListed)
         if (change.type === 'replaced' && change.index > openedAt) await listInternal(hidden.signal)
       }
     } catch {
@@ -85,8 +89,12 @@ export async function followChanges(): Promise<never> {
   }
 }
 
-/** `seenAt` is undefined for a change from before the page was opened. */
-function show(change: StateChange, seenAt: number | undefined): void {
+/** `seenAt` is undefined for a change from before the page was opened. With `isListed`, the list began with the newest pins. */
+function receive(change: StateChange, seenAt: number | undefined, isListed: boolean): void {
+  if (isListed && seenAt === undefined) {
+    changes.value = withEarlierChange(changes.value, change)
+    return
+  }
   const cid = cidOf(change) ?? ''
   const wasInternal = internal.delete(cid)
   const isOfObject = noteObject(change, cid)
