@@ -67,6 +67,7 @@ async function start(gateway: GatewayInfo = { url: 'http://localhost:8080', hasS
   }
   const sites: Omit<SiteApi, 'grant'> = {
     shares: async () => [],
+    link: async (cid) => ({ cid, isServed: false }),
     list: async () =>
       state.sites.filter(({ account }) => account !== 'removed').map((site) => ({ ...site, cid: state.served() })),
     async set({ name, label = name, host }, { isDryRun } = {}) {

@@ -22,7 +22,7 @@ const PUBLISHED: GatewayInfo = { url: 'https://example.org', hasSubdomains: fals
 /** A cluster with one pin. `files` has the content of each path below it, where '' makes the pin a file. */
 async function start(name: string, files: Readonly<Record<string, string>>, gateway = PUBLISHED) {
   const { api, host } = await startCluster()
-  const state = { sites: [] as Site[], edit: undefined as PinEdit | undefined }
+  const state = { sites: [] as Site[], edit: undefined as PinEdit | undefined, isSharedByOthers: false }
   await api.pin(pinOf(CID, { name }))
   const stored = () => api.pinset.get(CID) ?? pinOf(CID)
   const entryOf = (path: string): ContentEntry => ({
@@ -41,6 +41,7 @@ async function start(name: string, files: Readonly<Record<string, string>>, gate
     },
     sites: {
       list: async () => state.sites,
+      link: async () => ({ cid: CID, isServed: state.isSharedByOthers }),
       async shares() {
         const until = publishedUntil(stored())
         const share = { cid: CID, account: ADMIN_ACCOUNT, name }
@@ -177,4 +178,13 @@ describe('sites', () => {
       expect(stored()).toEqual(before)
     },
   )
+
+  it('"sites rm" warns if a share that the caller cannot see keeps the link working', async () => {
+    const { state, ctl } = await start('a.txt', { '': 'text' })
+    await ctl('publish --stored a.txt')
+    state.isSharedByOthers = true
+    expect((await ctl('sites rm a.txt')).stderr).toContain(
+      'the link still works, because the same content is shared by',
+    )
+  })
 })

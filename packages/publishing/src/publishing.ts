@@ -45,17 +45,22 @@ export function createPublishing(deps: PublishingDeps): Publishing {
     divergence: () => consensus.divergence(),
     workers: deps.indexWorkers,
   })
-  const sites = new SiteService(deps)
   const takedowns = new TakedownService({
     ...deps,
     open: (cid, options) => blocks.open(cid, options),
     openRecord: (cid, options) => blocks.open(cid, { ...options, includesRecords: true }),
   })
+  const isTakenDown = async (cid: CidText, options?: AbortOptions) =>
+    (await takedowns.denylist(options)).blocks(`/ipfs/${cid}`)
+  const sites = new SiteService(deps, async (cid, options) => ({
+    cid,
+    isServed: (await blocks.isPublished(cid)) && !(await isTakenDown(cid, options)),
+  }))
   const provider = deps.ipfs.announcesRoots()
     ? new RootProvider({
         ...deps,
         state: consensus.pinset,
-        isTakenDown: async (cid, signal) => (await takedowns.denylist({ signal })).blocks(`/ipfs/${cid}`),
+        isTakenDown: (cid, signal) => isTakenDown(cid, { signal }),
         readBlock: async (pin, cid, signal) => reader.open('cluster', pin)(parseCid(cid), { signal }),
       })
     : undefined

@@ -13,6 +13,7 @@ export const busyGateway = (): Required<Pick<ClusterApi, 'gateway' | 'sites' | '
   sites: {
     list: async () => [SITE, GRANT],
     shares: async () => [{ cid: SITE.cid ?? '', account: 'acme', name: 'ü.txt', expiresAt: 1 }],
+    link: async (cid) => ({ cid, isServed: true }),
     set: async () => SITE,
     remove: async () => SITE,
     grant: async () => GRANT,

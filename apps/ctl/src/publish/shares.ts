@@ -53,9 +53,22 @@ export function ownShares(text: string, shares: readonly Share[], caller: string
   throw new ClientError('', `${quoted(text)} is shared by another account. Fix: add --account ${shellWord(account)}`)
 }
 
+/** A peer of 1.3.0 does not tell. */
+const isServed = (client: Session['client'], cid: string): Promise<boolean> =>
+  client.link(cid).then(
+    (link) => link.isServed,
+    (err: unknown) => {
+      if (isUnknownRoute(err)) return false
+      throw err
+    },
+  )
+
 export async function removeShare({ client }: Session, gateway: GatewayInfo, share: Share): Promise<void> {
   await stopSharing(client, share.cid)
-  for (const { account } of await client.shares({ cid: share.cid }))
+  const known = await client.shares({ cid: share.cid })
+  if (known.length === 0 && (await isServed(client, share.cid)))
+    note('warning: the link still works, because the same content is shared by someone else, or under another CID')
+  for (const { account } of known)
     if (account !== share.account)
       note(`warning: the link still works, because the account ${quoted(account)} shares the same content`)
   if (gateway.url !== undefined && !gateway.isPublishedOnly)

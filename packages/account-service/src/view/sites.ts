@@ -12,6 +12,10 @@ export function accountSites(requests: AccountRequests): AccountHandlers['sites'
       await requests.ready(options)
       return sites().shares(options)
     },
+    async link(cid, options = {}) {
+      await requests.ready(options)
+      return sites().link(cid, options)
+    },
     async set(wanted, options = {}) {
       await requests.ready(options)
       return sites().set(wanted, options)

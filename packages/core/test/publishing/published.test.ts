@@ -136,6 +136,24 @@ describe('a CID', () => {
     expect(await cluster.sites.shares?.()).toEqual([])
   })
 
+  it('tells an account that stops its share whether the link still works, and no more', async () => {
+    const { cluster, download, open } = await setUp()
+    const [alice, bob] = [await account(cluster, 'alice'), await account(cluster, 'bob')]
+    const stop = (view: AccountView) =>
+      flat(view.editPins?.({ cids: [cid] }, { metadata: { [PinKey.published]: null } }))
+    for (const view of [alice, bob]) await request(view, { metadata })
+    await stop(alice)
+    await download(root)
+    expect([await alice.sites?.link?.(cid), await alice.sites?.shares?.({ cid })]).toEqual([
+      { cid, isServed: true },
+      [],
+    ])
+    await stop(bob)
+    await expect(open(root)).rejects.toMatchObject(NOT_FOUND)
+    expect(await bob.sites?.link?.(cid)).toEqual({ cid, isServed: false })
+    await expect(bob.sites?.link?.(`${page}`)).rejects.toMatchObject({ code: 'PIN_NOT_FOUND' })
+  })
+
   it('is not published by an account that cannot download it', async () => {
     const { cluster, ipfs, open } = await setUp()
     const alice = await account(cluster, 'alice')

@@ -132,6 +132,10 @@ export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'
     return this.#withinBudget(read, async (...args) => this.#pull(await publishedPin(), isLocal, ...args), options)
   }
 
+  async isPublished(root: CidText): Promise<boolean> {
+    return (await this.#publishedPin(root)) !== undefined
+  }
+
   async #publishedPin(root: CidText, site?: SiteAddress): Promise<Pin | undefined> {
     const owner = await this.#published.ownerOf(root, site)
     return owner && this.#served.pinOf(owner)

@@ -12,7 +12,7 @@ import {
   type StateReader,
   type WantedSite,
 } from '@cluster/interface'
-import type { Accounts } from '../accounts.ts'
+import { type Accounts, requestsFor } from '../accounts.ts'
 import { assertPublishable, type PublishDeps } from '../check/check.ts'
 import {
   assertRecordsKnown,
@@ -56,16 +56,19 @@ export class SiteService {
   readonly api: SiteApi = {
     list: (options) => this.#list(undefined, options),
     shares: (options) => listShares(this.#shareSources(), undefined, options),
+    link: (cid, options) => this.#link(cid, options),
     set: (wanted, options) => this.#set(ADMIN_ACCOUNT, wanted, options),
     remove: (address, options) => this.#remove(undefined, address, options),
     grant: (host, account, options) => this.#grant(host, account, options),
   }
   readonly #deps: SiteDeps
   readonly #accounts: Accounts
+  readonly #link: SiteApi['link']
   /** For each account, the end of its last `set`. */
   readonly #setting = new Map<string, Promise<unknown>>()
 
-  constructor(deps: SiteDeps) {
+  constructor(deps: SiteDeps, link: SiteApi['link']) {
+    this.#link = link
     this.#deps = deps
     this.#accounts = deps.accounts
   }
@@ -74,6 +77,11 @@ export class SiteService {
     return {
       list: (options) => this.#list(account, options),
       shares: (options) => listShares(this.#shareSources(), account, options),
+      link: async (cid, options = {}) => {
+        const own = await requestsFor(this.#accounts.rows, [account], [cid], options)
+        if (own.length === 0) throw new ClusterError('PIN_NOT_FOUND', { cid })
+        return this.#link(cid, options)
+      },
       set: (wanted, options) => this.#set(account, wanted, options),
       remove: (address, options) => this.#remove(account, address, options),
     }

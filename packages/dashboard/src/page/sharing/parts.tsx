@@ -30,10 +30,16 @@ export const isOwn = ({ account }: Pick<Share, 'account'>): boolean =>
 
 export async function stopShare(share: Share): Promise<void> {
   await stopSharing(isOwn(share) ? server : serverAs(share.account), share.cid)
-  const [gateway, shares] = await Promise.all([server.gateway(), server.shares({ cid: share.cid })])
+  const { cid } = share
+  const [gateway, shares, { isServed }] = await Promise.all([
+    server.gateway(),
+    server.shares({ cid }),
+    server.link(cid),
+  ])
   const others = shares.filter(({ account }) => account !== share.account).map(({ account }) => account)
   if (others.length > 0) notify({ text: t.stillShared(others.join(', ')), isError: true })
   else if (gateway.url !== undefined && !gateway.isPublishedOnly) notify({ text: t.servesAll, isError: true })
-  // An account does not learn what other accounts share.
-  else notify({ text: (viewer.value?.isAdministrator ? t.stopped : t.stoppedOwn)(titleOf(share)) })
+  // An account does not see the shares of others.
+  else if (isServed && shares.length === 0) notify({ text: t.stillShared(t.unseen), isError: true })
+  else notify({ text: t.stopped(titleOf(share)) })
 }

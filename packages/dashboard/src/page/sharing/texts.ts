@@ -19,8 +19,7 @@ export const shareTexts = {
   expires: 'Expires',
   notServed: 'The link does not work yet. It starts once all of the content is pinned.',
   stopped: (name: string) => `The link to ${name} has ended. The content stays stored.`,
-  stoppedOwn: (name: string) =>
-    `You no longer share ${name}. Its link ends unless someone else shares the same content. The content stays stored.`,
+  unseen: 'someone else, or under another CID',
   stillShared: (accounts: string) => `The link still works, because the same content is shared by ${accounts}.`,
   servesAll:
     'This gateway serves every pin to anyone who knows its CID, so a link can neither expire nor be stopped. To change that, set api.gateway.serve to "published" in service.json.',

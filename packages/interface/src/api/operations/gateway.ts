@@ -135,6 +135,21 @@ export const GATEWAY_OPERATIONS = {
       handler: 'sites.shares',
     },
   ),
+  /** It tells no more than a request to a gateway does. */
+  link: operation(
+    'GET /shares/:hash',
+    'read',
+    'Tell whether the link to a CID works, whoever has published it. An account must have pinned it.',
+    one(
+      s.named('Link', () =>
+        s.struct({
+          cid: s.cid,
+          isServed: s.keyed('served', s.doc(s.boolean, 'true if it is published by its CID, and not taken down')),
+        }),
+      ),
+    ),
+    { handler: 'sites.link' },
+  ),
   /** The named pin need not exist yet. The site serves its newest replicated version. Idempotent. Throws HOST_REFUSED. */
   setSite: operation(
     'POST /sites',
