@@ -1,7 +1,17 @@
 import { unescape as percentDecoded } from 'node:querystring'
-import { endsWithAnyName, fixedNamesOf } from './pattern.ts'
-import { applyRules, isHiding, type Rule } from './redirects/match.ts'
-import { parseRedirects, REDIRECTS_BYTES_MAX, tooLarge } from './redirects/parse.ts'
+import {
+  applyRules,
+  endsWithAnyName,
+  filesDespite,
+  filesHiddenBy,
+  filesMatching,
+  fixedNamesOf,
+  parseRedirects,
+  REDIRECTS_BYTES_MAX,
+  type Rule,
+  tooLarge,
+  urlsOf,
+} from '@cluster/exporter/site'
 
 export interface RedirectsCheck {
   /** Why none of the rules applies. */
@@ -14,21 +24,6 @@ export interface RedirectsCheck {
   readonly hiddenFiles?: readonly string[]
   /** Whether a rule answers for `/`. */
   readonly hasHomeRule?: boolean
-}
-
-/** Returns the names in each URL of a file. */
-const urlsOf = (path: string): string[][] =>
-  Array.from(new Set([path, path.replace(/\.html$/, ''), path.replace(/(^|\/)index\.html$/, '')]), (url) =>
-    url === '' ? [] : url.split('/'),
-  )
-
-/** Returns each file that one of these rules matches for any visitor, with the line of the rule. */
-function filesMatching(rules: readonly Rule[], paths: readonly string[]): [path: string, line: number][] {
-  const general = rules.map(({ from, line }) => ({ from, line, to: '/', status: 200 }))
-  return (general.length > 0 ? paths : []).flatMap((path): [string, number][] => {
-    const line = urlsOf(path).flatMap((names) => applyRules(general, names)?.line ?? [])[0]
-    return line === undefined ? [] : [[path, line]]
-  })
 }
 
 const isUnconditional = ({ origin, query, conditions = [] }: Rule): boolean =>
@@ -79,7 +74,7 @@ export function checkRedirects(
     warnings: [...warnings, ...idleRules(rules, paths)],
     cidWarnings:
       rejection === undefined ? [] : [`no rule applies, and a missing path may be an error 500: ${rejection}`],
-    hiddenFiles: filesMatching(rules.filter(isHiding), paths ?? []).map(([path]) => path),
+    hiddenFiles: filesHiddenBy(rules, paths ?? []),
     hasHomeRule: applyRules(rules, []) !== undefined,
   }
 }
@@ -88,5 +83,4 @@ export function checkRedirects(
 export const filesDespiteRules = (
   file: Uint8Array | string,
   paths: readonly string[],
-): [path: string, line: number][] =>
-  filesMatching(parseRedirects(file).rules?.filter(({ isMeantToHide }) => isMeantToHide) ?? [], paths)
+): [path: string, line: number][] => filesDespite(parseRedirects(file).rules ?? [], paths)

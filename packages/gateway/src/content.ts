@@ -1,16 +1,25 @@
 // Decides what answers a path below a CID: the entity itself, an index.html, a listing or a rule of `_redirects`.
 import { fileContent } from '@cluster/exporter'
+import {
+  applyRules,
+  destinationOf,
+  encodePath,
+  isRedirect,
+  joinPath,
+  locationOf,
+  parseRedirects,
+  REDIRECTS_BYTES_MAX,
+  type Redirects,
+  tooLarge,
+} from '@cluster/exporter/site'
 import { ClusterError } from '@cluster/interface'
 import { LRUCache } from 'lru-cache'
 import { type Answer, IMMUTABLE, redirect, refusal } from './answer.ts'
 import type { DagReader, Entity } from './dag-reader.ts'
 import { ipfsPathHeader } from './ipfs-uri.ts'
 import { listingPage } from './pages.ts'
-import { applyRules, destinationOf, isRedirect, locationOf } from './redirects/match.ts'
-import { parseRedirects, REDIRECTS_BYTES_MAX, type Redirects, tooLarge } from './redirects/parse.ts'
 import { type Context, codecAnswer, dagAnswer, fileAnswer, notAcceptable } from './representations.ts'
 import { isDagFormat } from './request.ts'
-import { encodePath, joinPath } from './url-path.ts'
 
 /** Parsed `_redirects` files by CID. The size is that of the files; their rules take about 30 times as much. */
 export const createRedirectsCache = () =>

@@ -1,4 +1,5 @@
 import { type GetBlock, readNode, resolvePath, type UnixFsNode } from '@cluster/exporter'
+import { joinPath, urlPathsOf } from '@cluster/exporter/site'
 import { type BlockReader, ClusterError, type Denylist, isClusterError, type ReadAhead } from '@cluster/interface'
 import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import { yieldFairly } from '@cluster/rest-api/serving'
@@ -10,7 +11,6 @@ import { identity } from 'multiformats/hashes/identity'
 import type { Format } from './request.ts'
 import type { Target } from './routing.ts'
 import type { CompleteSource } from './source.ts'
-import { joinPath, urlPathsOf } from './url-path.ts'
 
 /** The empty block, which clients request to learn whether a server is a gateway. */
 const PROBE = 'bafkqaaa'

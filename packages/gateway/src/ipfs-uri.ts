@@ -1,8 +1,9 @@
 // The headers that name the requested content: https://specs.ipfs.tech/ipips/ipip-0548/
+
+import { joinPath } from '@cluster/exporter/site'
 import type { SiteAddress } from '@cluster/interface'
 import type { CID } from 'multiformats/cid'
 import type { GatewayRequest } from './request.ts'
-import { joinPath } from './url-path.ts'
 
 /** The specification lets a gateway omit a longer value. */
 const URI_MAX = 8192

@@ -1,10 +1,10 @@
 // The HTML that the gateway generates. Tools read Kubo's listings, so the links have the same markup.
 import { createHash } from 'node:crypto'
 import { type DirectoryLink, directoryEntries, type GetBlock, nodeOf } from '@cluster/exporter'
+import { encodeName, encodePath } from '@cluster/exporter/site'
 import type { Answer, ResponseKind } from './answer.ts'
 import type { Entity } from './dag-reader.ts'
 import type { Target } from './routing.ts'
-import { encodeName, encodePath } from './url-path.ts'
 
 /** Part of the ETag of a page. Increase it when the markup changes. */
 const VERSION = 1

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
+import { namesOf } from '@cluster/exporter/site'
 import { ClusterError } from '@cluster/interface'
 import { acceptedFormats, CONTENT_TYPES, parseQuery } from '@cluster/rest-api/serving'
-import { namesOf } from './url-path.ts'
 
 export const MEDIA_TYPES = {
   raw: CONTENT_TYPES.raw,

@@ -1,6 +1,7 @@
 // Decides from the host and the path of a request which DAG it is about.
 
 import { domainToASCII } from 'node:url'
+import { encodePath, joinPath, namesOf } from '@cluster/exporter/site'
 import {
   badRequest,
   ClusterError,
@@ -18,7 +19,6 @@ import { type Answer, redirect, refusal, withHeaders } from './answer.ts'
 import { ipfsUriHeader } from './ipfs-uri.ts'
 import { type GatewayRequest, isDagFormat, QUERY_FORMATS } from './request.ts'
 import type { GatewayConfig } from './section.ts'
-import { encodePath, joinPath, namesOf } from './url-path.ts'
 
 export interface Target {
   /** `path` is an origin that all roots share. Each of the others has one root. */

@@ -1,15 +1,25 @@
 // Decides what answers a path on the host of a site: docs/reference/gateway.md#paths-of-a-site
+
+import {
+  applyRules,
+  destinationOf,
+  encodePath,
+  isHiding,
+  isRedirect,
+  locationOf,
+  REDIRECTS_BYTES_MAX,
+  type Redirects,
+  type Rule,
+  unicodeFormsOf,
+} from '@cluster/exporter/site'
 import { isClusterError } from '@cluster/interface'
 import { type Answer, redirect, refusal, varyingBy, withHeaders } from './answer.ts'
 import { described, entityAnswer, findFile, notFound, type RedirectsCache, redirectsOf } from './content.ts'
 import type { DagReader, Entity } from './dag-reader.ts'
 import { hasContentHash } from './hashed-names.ts'
-import { applyRules, destinationOf, isHiding, isRedirect, locationOf, type Rule } from './redirects/match.ts'
-import { REDIRECTS_BYTES_MAX, type Redirects } from './redirects/parse.ts'
 import { SiteRules } from './redirects/site-rules.ts'
 import { fileAnswer, type Context as RequestContext } from './representations.ts'
 import { isDagFormat } from './request.ts'
-import { encodePath, unicodeFormsOf } from './url-path.ts'
 
 type Context = RequestContext & {
   readonly redirects: Redirects

@@ -1,9 +1,9 @@
 import { validateHeaderName, validateHeaderValue } from 'node:http'
+import { namesOf } from '@cluster/exporter/site'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { checkHeaders } from '../src/check-headers.ts'
 import { headersFor, parseHeaders } from '../src/headers/rules.ts'
-import { namesOf } from '../src/url-path.ts'
 
 function applied(file: string | Uint8Array, path = '/') {
   const headers = headersFor(parseHeaders(Buffer.from(file)).rules, 'blog.example.net', namesOf(path))

@@ -1,16 +1,21 @@
 import { validateHeaderValue } from 'node:http'
 import { brotliCompressSync } from 'node:zlib'
+import {
+  applyRules,
+  capturesOf,
+  encodePath,
+  locationOf,
+  namesOf,
+  parseRedirects,
+  patternOf,
+} from '@cluster/exporter/site'
 import { isClusterError } from '@cluster/interface'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { isEncoded } from '../src/codings.ts'
 import { sniffType } from '../src/media-type.ts'
-import { capturesOf, patternOf } from '../src/pattern.ts'
-import { applyRules, locationOf } from '../src/redirects/match.ts'
-import { parseRedirects } from '../src/redirects/parse.ts'
 import { parseRequest } from '../src/request.ts'
 import { gatewayInfoOf, gatewaySection } from '../src/section.ts'
-import { encodePath, namesOf } from '../src/url-path.ts'
 
 const textOf = (...pieces: string[]) => fc.string({ unit: fc.constantFrom(...pieces), maxLength: 12 })
 const name = fc

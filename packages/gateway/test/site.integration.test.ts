@@ -1,9 +1,8 @@
+import { applyRules, parseRedirects } from '@cluster/exporter/site'
 import * as fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
 import { checkRedirects } from '../src/check-redirects.ts'
-import { applyRules } from '../src/redirects/match.ts'
-import { parseRedirects } from '../src/redirects/parse.ts'
 import { startGateway } from './support.ts'
 
 const host = 'site.example'

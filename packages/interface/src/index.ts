@@ -247,6 +247,7 @@ export type {
   StateAge,
   SyncStatus,
 } from './peer-status.ts'
+export { decodePercent } from './percent.ts'
 export {
   type CidText,
   defaultPinOptions,

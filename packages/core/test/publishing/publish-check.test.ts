@@ -35,6 +35,14 @@ const NEVER: readonly (readonly [content: CID, why: string])[] = [
   [directory(['_headers', leaf('/*\n  Basic-Auth: a:b\n')]), 'without a password'],
   [Array.from({ length: 1_001 }).reduce<CID>((below) => directory(['d', below]), page), 'more than 1000 levels'],
 ]
+const withRules = (rules: string) => directory(['_redirects', leaf(rules)], ['drafts', directory(['a.html', page])])
+const hiding = withRules('/drafts/* /404.html 404!')
+const NOT_AS_LINKS: readonly (readonly [content: CID, why: string])[] = [
+  [hiding, 'is meant to hide "drafts/a.html"'],
+  [withRules('/drafts/* 200! Role=editor'), 'is meant to hide "drafts/a.html"'],
+  [withRules('/a /b\n'.repeat(50_000)), 'has an invalid _redirects'],
+]
+const redirecting = withRules('/old /drafts/a.html 301\n/gone/* /404.html 404!')
 const CONSENT = { [PinKey.publishHidden]: 'true' }
 
 async function setUp() {
@@ -99,6 +107,21 @@ describe.each(Object.entries(WAYS))('by %s', (_, publish) => {
     await publish(peer, hidden, CONSENT)
     await publish(peer, plain, {})
   })
+})
+
+describe.each(Object.entries(WAYS).filter(([way]) => !way.includes('site')))('a link by %s', (_, publish) => {
+  it('is refused if _redirects is invalid, or hides files that the link would serve', async () => {
+    const peer = await setUp()
+    for (const [cid, why] of NOT_AS_LINKS) await expect(publish(peer, cid, {})).rejects.toThrow(why)
+    expect(await publicCids(peer)).toEqual([])
+    await publish(peer, redirecting, {})
+  })
+})
+
+it('a site may hide files with _redirects', async () => {
+  const peer = await setUp()
+  await WAYS['new site']?.(peer, hiding, {})
+  expect(await publicCids(peer)).toEqual([`${hiding}`])
 })
 
 it('content that cannot be read is not published', async () => {

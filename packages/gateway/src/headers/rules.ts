@@ -1,8 +1,7 @@
 // The `_headers` file of a site: docs/reference/site-headers.md#the-_headers-file
 import { domainToASCII } from 'node:url'
+import { capturesOf, encodingProblem, type Pattern, patternOf, readLines } from '@cluster/exporter/site'
 import { CODING_NAMES, isCoding } from '../codings.ts'
-import { encodingProblem, readLines } from '../lines.ts'
-import { capturesOf, type Pattern, patternOf } from '../pattern.ts'
 import { confined, replaces, type SiteHeaders, takesPlaceholders, whyReserved } from './policy.ts'
 
 /** The gateway ignores the lines of `_headers` that end after this many bytes. */

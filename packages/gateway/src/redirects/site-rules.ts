@@ -1,7 +1,14 @@
 // Finds the rule for a path of a site. A forced rule covers a file under each URL that leads to it.
 import { unescape as percentDecoded } from 'node:querystring'
-import { ANY_PATH, endsWithAnyName, fixedNamesOf } from '../pattern.ts'
-import { applyRules, isHiding, type Rule, type Visit } from './match.ts'
+import {
+  ANY_PATH,
+  applyRules,
+  endsWithAnyName,
+  fixedNamesOf,
+  isHiding,
+  type Rule,
+  type Visit,
+} from '@cluster/exporter/site'
 
 type Names = readonly string[]
 

@@ -38,6 +38,8 @@ interface Options extends AbortOptions {
   readonly account?: string
   /** Otherwise the metadata must allow them. */
   readonly allowsHidden?: boolean | undefined
+  /** Set if it is published by its CID, and not as a site. */
+  readonly isLink?: boolean
 }
 
 /** Whether `save` has stored the CID. An account's marks do not keep another account from publishing. */
@@ -73,7 +75,9 @@ async function findingsOf(deps: PublishDeps, content: Content, options: Options)
   const { scan } = await import('./scan.ts')
   const read = deps.reader.open('network', await deps.state.get(cid))
   try {
-    return await within(deps.clock, SCAN_MS, options, (to) => scan((block) => read(block, to), cid))
+    return await within(deps.clock, SCAN_MS, options, (to) =>
+      scan((block) => read(block, to), cid, options.isLink ?? false),
+    )
   } catch (err) {
     options.signal?.throwIfAborted()
     return {
@@ -94,5 +98,5 @@ export async function assertPublishable(deps: PublishDeps, content: Content, opt
 /** Checks a pin or a request that is about to replace `before`, if that starts a link. */
 export async function checkNewLink(deps: PublishDeps, pin: Content, before: Content | undefined, options: Options) {
   const isLink = (each: Content | undefined) => ((each && publishedUntil(each)) ?? 0) > deps.clock.now()
-  if (isLink(pin) && !isLink(before)) await assertPublishable(deps, pin, options)
+  if (isLink(pin) && !isLink(before)) await assertPublishable(deps, pin, { ...options, isLink: true })
 }

@@ -1,6 +1,7 @@
 /** Finds what is private in a DAG. It reads the directories, but of the files only their roots and a few suspects. */
 
 import { fileContent, type GetBlock, listingOf, readNode } from '@cluster/exporter'
+import { filesDespite, filesHiddenBy, parseRedirects, REDIRECTS_BYTES_MAX, tooLarge } from '@cluster/exporter/site'
 import { type CidText, type ContentEntry, decodeLossy, LEVELS_MAX, privacyOf } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { mayBeBackup } from './backups.ts'
@@ -12,7 +13,9 @@ const BACKUP_NAME = /backup|\.(ndjson|jsonl)$/i
 const WEB_FILE = /\.(html?|css|[cm]?js|map|png|jpe?g|gif|webp|avif|svg|ico|woff2?|pdf|mp[34])$/i
 /** Of the files named like a backup, and again of those that are no web files. */
 const BACKUPS_READ_MAX = 50
-const HEADERS_BYTES_MAX = 1 << 20
+/** Of `_headers` and `_redirects`. */
+const RULE_BYTES_MAX = 1 << 20
+const RULE_FILES = ['_headers', '_redirects']
 const LISTED_MAX = 10
 
 export interface Findings {
@@ -28,11 +31,32 @@ const listed = (paths: readonly string[]): string =>
     .map((path) => JSON.stringify(path))
     .join(', ') + (paths.length > LISTED_MAX ? ` and ${paths.length - LISTED_MAX} more` : '')
 
-async function asksForPassword(get: GetBlock, { cid: text }: ContentEntry): Promise<boolean> {
+async function readRules(get: GetBlock, { cid: text }: ContentEntry): Promise<Uint8Array> {
   const cid = parseCid(text)
   const file = await readNode(get, { cid, bytes: await get(cid) })
-  const chunks = await Array.fromAsync(fileContent(get, file, { start: 0, end: HEADERS_BYTES_MAX }))
-  return /^[ \t]*["']?basic[-_]auth\b/im.test(decodeLossy(Buffer.concat(chunks)))
+  return Buffer.concat(await Array.fromAsync(fileContent(get, file, { start: 0, end: RULE_BYTES_MAX })))
+}
+
+const asksForPassword = (headers: Uint8Array): boolean => /^[ \t]*["']?basic[-_]auth\b/im.test(decodeLossy(headers))
+
+const isFile = ({ isFolder, target }: ContentEntry): boolean => !isFolder && target === undefined
+
+const listAll = (get: GetBlock, root: CidText) =>
+  listingOf({ cid: parseCid(root), name: '', blocks: [], get }, { isRecursive: true })
+
+/** At the URL of a CID, no rule takes the place of a file, so a link would serve what a site hides. */
+async function whyNoLink(get: GetBlock, root: CidText, redirects: Uint8Array): Promise<string | undefined> {
+  const { site } = REDIRECTS_BYTES_MAX
+  const { rules, problem } = redirects.length > site ? tooLarge(site) : parseRedirects(redirects)
+  if (rules === undefined) return `has an invalid _redirects: ${problem}. Fix: correct that file, or leave it out`
+  const exposed: string[] = []
+  for await (const chunk of listAll(get, root)) {
+    const paths = chunk.flatMap((entry) => (isFile(entry) && !RULE_FILES.includes(entry.name) ? entry.name : []))
+    const despite = filesDespite(rules, paths).map(([path]) => path)
+    for (const path of new Set([...filesHiddenBy(rules, paths), ...despite])) exposed.push(path)
+  }
+  if (exposed.length === 0) return undefined
+  return `has a _redirects that is meant to hide ${listed(exposed)}, but the URL of a CID serves every file. Fix: publish a site, or leave out those files`
 }
 
 /** Adds a path, unless the directory that was added last contains it. */
@@ -45,6 +69,7 @@ async function entriesOf(get: GetBlock, root: CidText) {
   const found = { secret: [] as string[], hidden: [] as string[] }
   const [named, others]: [ContentEntry[], ContentEntry[]] = [[], []]
   let headers: ContentEntry | undefined
+  let redirects: ContentEntry | undefined
   let count = 0
   const see = (entry: ContentEntry) => {
     if (++count > ENTRIES_MAX) throw new Error(`it has more than ${ENTRIES_MAX} entries`)
@@ -55,17 +80,17 @@ async function entriesOf(get: GetBlock, root: CidText) {
     const privacy = privacyOf(path)
     if (privacy) addPath(found[privacy], path)
     if (path === '_headers') headers = entry
+    if (path === '_redirects' && isFile(entry)) redirects = entry
     const suspects = BACKUP_NAME.test(name) ? named : WEB_FILE.test(name) ? undefined : others
     if (!isFolder && suspects && suspects.length < BACKUPS_READ_MAX) suspects.push(entry)
   }
-  for await (const chunk of listingOf({ cid: parseCid(root), name: '', blocks: [], get }, { isRecursive: true }))
-    chunk.forEach(see)
-  return { ...found, suspects: [...named, ...others], headers }
+  for await (const chunk of listAll(get, root)) chunk.forEach(see)
+  return { ...found, suspects: [...named, ...others], headers, redirects }
 }
 
-/** Throws if a part cannot be read. */
-export async function scan(get: GetBlock, root: CidText): Promise<Findings> {
-  const { secret, hidden, suspects, headers } = await entriesOf(get, root)
+/** `isLink` is set if the content is published by its CID. Throws if a part cannot be read. */
+export async function scan(get: GetBlock, root: CidText, isLink: boolean): Promise<Findings> {
+  const { secret, hidden, suspects, headers, redirects } = await entriesOf(get, root)
   if (secret.length > 0)
     return { refusal: `contains ${listed(secret)}, which may hold secrets. Fix: upload the folder without that` }
   // A root that is a file lists itself, without a name.
@@ -74,10 +99,11 @@ export async function scan(get: GetBlock, root: CidText): Promise<Findings> {
       return {
         refusal: `${name === '' ? 'is' : `contains ${listed([name])},`} a backup of a cluster's pins, which no gateway serves`,
       }
-  if (headers !== undefined && (await asksForPassword(get, headers)))
+  if (headers !== undefined && asksForPassword(await readRules(get, headers)))
     return {
       refusal:
         'has Basic-Auth in _headers, but the gateway would serve it without a password. Fix: remove that line, and the private files',
     }
-  return { hidden: hidden.length > 0 ? listed(hidden) : undefined }
+  const refusal = isLink && redirects ? await whyNoLink(get, root, await readRules(get, redirects)) : undefined
+  return { refusal, hidden: hidden.length > 0 ? listed(hidden) : undefined }
 }

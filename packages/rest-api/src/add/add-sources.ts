@@ -1,8 +1,14 @@
-import { type AddOptions, type AddSource, badRequest, ClusterError, decodeFileName } from '@cluster/interface'
+import {
+  type AddOptions,
+  type AddSource,
+  badRequest,
+  ClusterError,
+  decodeFileName,
+  decodePercent,
+} from '@cluster/interface'
 import { SYMLINK_BYTES_MAX } from '@cluster/interface/api'
 import { cleanPath } from '../contract/clean-path.ts'
 import { parsePartName } from '../contract/part-name.ts'
-import { decodePercent } from '../http/query.ts'
 import { headerParameters, headerToken } from './content-disposition.ts'
 import { type Part, parseMultipart } from './multipart.ts'
 

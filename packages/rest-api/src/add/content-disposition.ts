@@ -1,5 +1,4 @@
-import { decodeFileName } from '@cluster/interface'
-import { decodePercent } from '../http/query.ts'
+import { decodeFileName, decodePercent } from '@cluster/interface'
 
 /** Decodes a value such as `utf-8''na%C3%AFve` (RFC 8187), which some libraries send for non-ASCII names. */
 const extendedValue = (value: string): string | undefined => {

@@ -1,6 +1,5 @@
-import { cidIn, contentPath } from '@cluster/interface'
+import { cidIn, contentPath, decodePercent } from '@cluster/interface'
 import { cleanPath } from '../contract/clean-path.ts'
-import { decodePercent } from './query.ts'
 
 /** The result of parsing a request URL. */
 export type Target =

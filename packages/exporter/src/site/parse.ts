@@ -1,9 +1,9 @@
 // The `_redirects` file. A site takes the syntax of Netlify and Cloudflare Pages, and the host of a CID only the subset
 // in https://specs.ipfs.tech/http-gateways/web-redirects-file/
 import { domainToASCII } from 'node:url'
-import { encodingProblem, readLines } from '../lines.ts'
-import { type Pattern, patternOf } from '../pattern.ts'
+import { encodingProblem, readLines } from './lines.ts'
 import { type Action, type Condition, isRedirect, PLACEHOLDER, type Rule, type Scope } from './match.ts'
+import { type Pattern, patternOf } from './pattern.ts'
 
 /** The limit of the specification, and one that holds the 2,100 rules that Cloudflare allows. */
 export const REDIRECTS_BYTES_MAX = { cid: 64 * 1024, site: 256 * 1024 }

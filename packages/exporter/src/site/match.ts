@@ -1,9 +1,9 @@
 // Finds the rule of `_redirects` for a request.
+import type { IncomingHttpHeaders } from 'node:http'
 import { unescape as percentDecoded } from 'node:querystring'
 import { ClusterError } from '@cluster/interface'
-import { capturesOf, type Pattern } from '../pattern.ts'
-import type { GatewayRequest } from '../request.ts'
-import { encodeName, encodePath, namesOf } from '../url-path.ts'
+import { capturesOf, type Pattern } from './pattern.ts'
+import { encodeName, encodePath, namesOf } from './url-path.ts'
 
 const DESTINATION_MAX = 8 * 1024
 /** As on Netlify and in the IPFS specification, its name may have hyphens. */
@@ -41,7 +41,14 @@ export type Rule = Scope & Action & { readonly line: number }
 type Names = readonly string[]
 type Values = Map<string, () => string>
 /** What the rules of a site may depend on, besides the path. */
-export type Visit = Pick<GatewayRequest, 'scheme' | 'host' | 'port' | 'hasFinalSlash' | 'search' | 'headers'>
+export interface Visit {
+  readonly scheme: 'http' | 'https'
+  readonly host: string
+  readonly port: string
+  readonly hasFinalSlash: boolean
+  readonly search: string
+  readonly headers: IncomingHttpHeaders
+}
 
 export const isRedirect = (status: number): boolean => status >= 300 && status < 400
 

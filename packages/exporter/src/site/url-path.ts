@@ -1,5 +1,4 @@
-import { ClusterError } from '@cluster/interface'
-import { decodePercent } from '@cluster/rest-api/serving'
+import { ClusterError, decodePercent } from '@cluster/interface'
 
 /** Each name costs a block read and a search of the denylist. */
 const NAMES_MAX = 256
