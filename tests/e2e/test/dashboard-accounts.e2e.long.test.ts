@@ -190,6 +190,16 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await alice.checkLayout('tokens')
   })
 
+  it('creates an upload token that may publish, with a command that does', async () => {
+    await alice.press('Create upload token')
+    await alice.type('Size limit', '2 kB')
+    await alice.dialog.getByLabel(/^Allow publishing/).check()
+    await alice.confirm('Create upload token')
+    expect(await alice.dialog.getByText(/^curl/).textContent()).toMatch(/ "http\S+\/upload\?publish=true"$/)
+    await alice.confirm('Done')
+    await alice.row('one upload of up to 2 kB, with a link').waitFor()
+  })
+
   it('suspends an account, which is told so, exports the usage, and resumes the account', async () => {
     await admin.press('Suspend')
     await admin.confirm('Suspend')

@@ -128,7 +128,8 @@ export const accountTexts = {
     invalidSize: (text: string) =>
       `Size limit: "${text}" is not valid. Enter a size above zero with its unit, such as 10 MB.`,
     lifetime: 'Expires in',
-    allows: (size: string) => `one upload of up to ${size}`,
+    publish: 'Allow publishing: the upload can get a public link',
+    allows: (size: string, mayPublish?: boolean) => `one upload of up to ${size}${mayPublish ? ', with a link' : ''}`,
     command: 'To upload a file with it:',
   },
   requests: {

@@ -75,7 +75,8 @@ export const CreateUploadToken = ({ account, onCreated, onClose }: CreateProps) 
     if (!Number.isSafeInteger(maxBytes) || maxBytes === 0) throw new Error(u.invalidSize(size))
     const latest = parentToken()?.expiresAt ?? Number.POSITIVE_INFINITY
     const expiresAt = Math.min(Date.now() + Number(textIn(entered, 'lifetime')), latest)
-    onCreated(await server.createUploadToken({ account, maxBytes, expiresAt, label: textIn(entered, 'label') }))
+    const options = { label: textIn(entered, 'label'), publish: entered.has('publish') || undefined }
+    onCreated(await server.createUploadToken({ account, maxBytes, expiresAt, ...options }))
   }
   return (
     <FormDialog title={u.create} action={u.create} run={create} onClose={onClose}>
@@ -93,6 +94,12 @@ export const CreateUploadToken = ({ account, onCreated, onClose }: CreateProps) 
           ))}
         </select>
       </Field>
+      {may('read') && (
+        <label class="tick">
+          <input type="checkbox" name="publish" />
+          {u.publish}
+        </label>
+      )}
     </FormDialog>
   )
 }
@@ -123,11 +130,11 @@ const KuboCommand = ({ token: { token, account } }: { token: NewAccessToken }) =
   )
 }
 
-const UploadCommand = ({ token: { token } }: { token: NewAccessToken }) => (
+const UploadCommand = ({ token: { token, mayPublish } }: { token: NewAccessToken }) => (
   <>
     <p>{u.command}</p>
     <Command
-      text={`curl -H "Authorization: Bearer ${token}" -F file=@FILE ${new URL('upload', API)}`}
+      text={`curl -H "Authorization: Bearer ${token}" -F file=@FILE ${mayPublish ? `"${new URL('upload?publish=true', API)}"` : new URL('upload', API)}`}
       copyName={texts.peers.copy}
     />
   </>

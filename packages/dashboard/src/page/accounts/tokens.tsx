@@ -37,7 +37,9 @@ const TokenRow = ({
       <td>
         <Badge level={status === 'active' ? 'ok' : 'none'}>{t[status]}</Badge>
       </td>
-      <td class="rest">{token.maxBytes === undefined ? token.scopes.join(', ') : u.allows(bytes(token.maxBytes))}</td>
+      <td class="rest">
+        {token.maxBytes === undefined ? token.scopes.join(', ') : u.allows(bytes(token.maxBytes), token.mayPublish)}
+      </td>
       <td class="wide">
         <small>{ago(token.createdAt)}</small>
       </td>
