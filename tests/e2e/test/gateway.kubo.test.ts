@@ -4,10 +4,11 @@ import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
+import { createClient } from '@cluster/rest-api/client'
 import { Kubo, kuboMissing, skipFor } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { TestCluster } from '../src/cluster.ts'
-import { enableGateway } from '../src/gateway.ts'
+import { enableGateway, openLink } from '../src/gateway.ts'
 import { freePorts } from '../src/ports.ts'
 
 describe('the gateway and real Kubo', skipFor(await kuboMissing()), () => {
@@ -35,13 +36,14 @@ describe('the gateway and real Kubo', skipFor(await kuboMissing()), () => {
     execFileSync('diff', ['-r', at('in'), at('out')])
   })
 
-  it('a crdt peer serves a pin from the Kubo of another peer, keeps none of it, and serves nothing else', async () => {
+  it('a crdt peer serves a pin from the Kubo of another peer, keeps none of it, and serves nothing else; an upload gets a link', async () => {
     await using cluster = await TestCluster.create()
     await using own = await Kubo.start()
     await using other = await Kubo.start()
     const front = await cluster.addPeer({ consensus: 'crdt', ipfs: { kubo: own.api } })
     const holder = await cluster.addPeer({ consensus: 'crdt', ipfs: { kubo: other.api } })
     const port = await enableGateway(front)
+    const linkPort = await enableGateway(holder, { serve: 'published' })
     await front.writePeerstore([holder])
     for (const peer of cluster.peers) peer.start()
     await Promise.all(cluster.peers.map((peer) => peer.ready()))
@@ -70,5 +72,17 @@ describe('the gateway and real Kubo', skipFor(await kuboMissing()), () => {
     expect([await status(`${root}/large`), await status(`${root}/`)]).toEqual([410, 200])
     await front.ctlOk('pin', 'rm', root)
     expect([await status(`${root}/`), await status(file)]).toEqual([404, 404])
+
+    const client = createClient({ host: holder.restUrl })
+    // The client sends a file of this size incrementally.
+    for (const data of [Buffer.from('small'), randomBytes(1_500_000)]) {
+      const { url } = await client.upload(new File([data], 'data.bin'), { publish: true })
+      const link = await openLink(url)
+      expect([link.status, link.body.equals(data)]).toEqual([200, true])
+      const unpublished = await client.upload(Buffer.concat([data, data]))
+      expect((await openLink(`http://127.0.0.1:${linkPort}/ipfs/${unpublished.cid}`)).status).toBe(404)
+    }
+    writeFileSync(at('in/_redirects'), '/large /404.html 404!')
+    await expect(client.upload(at('in'), { publish: true })).rejects.toThrow('is meant to hide "large"')
   })
 })

@@ -1,8 +1,10 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { createClient } from '@cluster/rest-api/client'
 import { expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
+import { enableGateway, openLink } from '../src/gateway.ts'
 
 const SLOW_MS = 60_000
 
@@ -14,6 +16,7 @@ it.each(['raft', 'crdt'] as const)(
     const [first, second, absent] = peers
     if (!first || !second || !absent) throw new Error('the cluster needs three peers')
     await absent.configure({ 'cluster.replication_factor_min': 3, 'cluster.replication_factor_max': 3 })
+    await enableGateway(second, { serve: 'published' })
     if (consensus === 'raft') await cluster.startFixed()
     else {
       for (const peer of peers) {
@@ -49,5 +52,10 @@ it.each(['raft', 'crdt'] as const)(
       await first.ctlOk('verify', cid)
       expect(await absent.ctlOk('cat', cid)).toBe(content)
     }
+
+    const client = createClient({ host: second.restUrl })
+    const { cid, url } = await client.upload(Buffer.from('with the new default'), { publish: true })
+    expect(`${(await openLink(url)).body}`).toBe('with the new default')
+    expect((await client.allocation(cid)).allocations).toHaveLength(2)
   },
 )
