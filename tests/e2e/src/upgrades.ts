@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { createClient } from '@cluster/rest-api/client'
 import { eventually, needs } from '@cluster/testkit'
 import { expect } from 'vitest'
 import type { TestCluster } from './cluster.ts'
@@ -7,6 +8,7 @@ import { pageText } from './pages.ts'
 import type { Peer } from './peer.ts'
 import { addText, cidOf, expectPins, pin, pinnedEverywhere } from './pins.ts'
 import { hasCommit, releaseAt } from './releases.ts'
+import { untilAllocatable } from './uploads.ts'
 
 /** The options of a test that builds an earlier release. */
 export const inHistory = (commit: string) => ({
@@ -90,6 +92,28 @@ async function exitCodesOf(ctl: string, peer: Peer): Promise<(number | null)[]> 
   return results.map(({ code }) => code)
 }
 
+/** The replication factors that a new pin gets through this peer. Its CID is added to `pins`. */
+async function defaultOf(peer: Peer, pins: string[]): Promise<number[]> {
+  const cid = cidOf(`the default of ${peer.name} ${pins.length}`)
+  await eventually(() => pin(peer, cid), { timeoutMs: 20_000 })
+  pins.push(cid)
+  const stored = await eventually(() => createClient({ host: peer.restUrl }).allocation(cid))
+  return [stored.replicationFactorMin, stored.replicationFactorMax]
+}
+
+/** Sets the cluster's replication through the only upgraded peer. The others keep their own. */
+async function expectMixedReplication(upgraded: Peer, old: readonly Peer[], pins: string[]): Promise<void> {
+  const configured = await defaultOf(upgraded, pins)
+  expect(configured).not.toEqual([1, 3])
+  const { code, stdout, stderr } = await upgraded.ctl('replication', 'set', '1-3')
+  expect([code, `${stdout}${stderr}`]).toEqual([
+    0,
+    expect.stringContaining(`keep the default in their own service.json: ${old.map(({ name }) => name).join(', ')}`),
+  ])
+  expect(await defaultOf(upgraded, pins)).toEqual([1, 3])
+  for (const peer of old) expect(await defaultOf(peer, pins)).toEqual(configured)
+}
+
 /** Upgrades three peers of an earlier release one by one, under writes, and checks their content. Returns the pins. */
 async function expectRollingUpgrade(cluster: TestCluster, commit: string): Promise<string[]> {
   const peers = await cluster.addPeers(3, { programs: await releaseAt(commit) })
@@ -101,7 +125,11 @@ async function expectRollingUpgrade(cluster: TestCluster, commit: string): Promi
   const oldCtl = first.programs.ctl
   expect(await exitCodesOf(CTL, first), 'ctl is upgraded first').toEqual([0, 0, 0])
   const pins = [content]
-  for (const peer of peers) await underWrites(peers, pins, () => upgrade(peer))
+  for (const peer of peers) {
+    await underWrites(peers, pins, () => upgrade(peer))
+    if (peer === first) await expectMixedReplication(first, peers.slice(1), pins)
+    else expect(await defaultOf(peer, pins), 'an upgraded peer follows the cluster').toEqual([1, 3])
+  }
   await expectAll(peers, pins)
   expect(await exitCodesOf(oldCtl, first), 'the peer refuses what it no longer knows').toEqual([2, 2, 2])
   for (const peer of peers) expect(await peer.ctlOk('cat', content)).toBe(`stored by ${commit}`)
@@ -121,6 +149,7 @@ export async function expectUpgradeAndDowngrade(
   const { peers } = cluster
   const [first] = peers
   if (!first) throw new Error('three peers')
+  await untilAllocatable(peers, 3)
   const content = await addText(first, 'file', 'stored after the upgrade')
   await pinnedEverywhere(first, content, peers)
   pins.push(content)
@@ -134,6 +163,7 @@ export async function expectUpgradeAndDowngrade(
       expect(await peer.stop()).toBe(0)
       await follow(peer, restart)
     })
+  expect(await defaultOf(first, pins), "a downgraded peer ignores the cluster's replication").not.toEqual([1, 3])
   await expectAll(peers, pins)
   await pinnedEverywhere(first, content, peers)
   for (const peer of peers) expect(await peer.ctlOk('cat', content)).toBe('stored after the upgrade')

@@ -1,3 +1,4 @@
+import type { Peer } from '@cluster/e2e/peer.ts'
 import { cidOf } from '@cluster/e2e/pins.ts'
 import { expect, it } from 'vitest'
 import type { GoMember } from '../src/go-member.ts'
@@ -63,15 +64,36 @@ async function expectAllFields(
   expect(await go.rejected()).toBe(0)
 }
 
+/** Sets the cluster's replication, which the Go peer stores, but does not follow. Our peer needs IPFS, since gopeer has none. */
+async function expectOwnReplication(cluster: MixedCluster, ours: Peer, go: GoMember): Promise<void> {
+  const { code, stdout, stderr } = await ours.ctl('replication', 'set', '1')
+  expect([code, `${stdout}${stderr}`]).toEqual([
+    0,
+    expect.stringContaining(`keep the default in their own service.json: ${go.name}\n`),
+  ])
+  expect(await ours.ctlOk('replication')).toContain(`${go.name} | ? | always from its service.json`)
+  for (const peer of [ours, go]) await cluster.within(20_000, () => pin(peer, cidOf(peer.name)))
+  await cluster.within(5_000, async () => {
+    const pins = await pinset(go)
+    expect([...pins.values()].map(({ name }) => name)).toContain('default replication 1')
+    expect([ours, go].map(({ name }) => pins.get(cidOf(name))?.replication)).toEqual([
+      [1, 1],
+      [-1, -1],
+    ])
+  })
+  expect(await go.rejected()).toBe(0)
+}
+
 describeEachGo('%s', (kind) => {
   it('receives all pin fields from our leader, and sends all of them to it', async () => {
-    await using cluster = await MixedCluster.create()
+    await using cluster = await MixedCluster.create({ hasIpfs: true })
     const [ours] = await cluster.bootstrapOurs(1)
     if (!ours) throw new Error('one peer')
     const go = await cluster.addGo(kind)
     await go.join(ours.address)
     const all = [go, ours]
     for (const from of all) await expectAllFields(cluster, { from, go, all, exact: all })
+    await expectOwnReplication(cluster, ours, go)
   })
 
   it('as the leader, replicates all pin fields to our peer', async () => {
@@ -98,7 +120,7 @@ describeEachGo('%s', (kind) => {
   })
 
   it('exchanges pin statuses with our peer in both directions', async () => {
-    await using cluster = await MixedCluster.create()
+    await using cluster = await MixedCluster.create({ hasIpfs: true })
     const [go] = await cluster.bootstrapGo(kind, 1)
     if (!go) throw new Error('one peer')
     const ours = await cluster.joinOurs(go)
@@ -113,6 +135,7 @@ describeEachGo('%s', (kind) => {
       })
     const all: Status = JSON.parse(await call(ours, 'GET', '/pins'))
     expect(all.peer_map[go.id]).toMatchObject({ status: 'pinned' })
+    await expectOwnReplication(cluster, ours, go)
   })
 
   it("as the leader, gives our peer stale reads with an age but no consistent reads, and explanations with Go's status", async () => {
