@@ -146,7 +146,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await alice.see('The token is not valid.')
     await logIn(token)
     await alice.see('Nothing is pinned yet.')
-    expect(await navigation()).toEqual(['Pins', 'Add', 'Public', 'Tokens'])
+    expect(await navigation()).toEqual(['Pins', 'Add', 'Public', 'History', 'Tokens'])
     expect(JSON.stringify(await alice.page.context().storageState())).not.toContain(token)
   })
 
@@ -355,6 +355,21 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await expect.poll(() => alice.row('photo').count()).toBe(6)
   })
 
+  it('lets an account undo a removal from its history', async () => {
+    await alice.type('Search pins', 'notes')
+    await alice.press('Remove notes')
+    await alice.confirm('Remove')
+    await alice.see('No matching pins.')
+    await alice.follow('History')
+    await alice.checkLayout('account-history')
+    await alice.page.getByRole('listitem').filter({ hasText: 'Unpinned 1 pin: notes' }).getByRole('button').click()
+    await alice.confirm('Undo')
+    await alice.follow('Pins')
+    await alice.type('Search pins', 'notes')
+    await alice.row('notes').getByText('Pinned').waitFor()
+    await alice.follow('Pins')
+  })
+
   it('returns to the login after a revocation, and offers only what the next token allows', async () => {
     await admin.press('Revoke laptop')
     await admin.see('The tokens that were created with it are revoked too.')
@@ -365,7 +380,7 @@ describe('accounts in the dashboard', NEEDS_CHROMIUM, () => {
     await alice.see(/^The token was revoked\./)
     await Promise.all([alice.page.waitForEvent('load'), logIn(await tokenWith('read'))])
     await alice.row('photo 24').waitFor()
-    expect(await navigation()).toEqual(['Pins', 'Public', 'Tokens'])
+    expect(await navigation()).toEqual(['Pins', 'Public', 'History', 'Tokens'])
     expect(await alice.page.getByRole('button', { name: /^(Pin|Remove)/ }).count()).toBe(0)
 
     await alice.press('Menu')

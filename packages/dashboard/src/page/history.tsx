@@ -16,6 +16,7 @@ import { SearchField } from './search-field.tsx'
 import { longRunningClient, server } from './server.ts'
 import { texts } from './texts.ts'
 import { UndoTally } from './undo-tally.ts'
+import { may } from './viewer.ts'
 
 const t = pinTexts.history
 const POLL_MS = 5_000
@@ -131,7 +132,7 @@ export const HistoryPage = () => {
                 type="button"
                 class="button"
                 aria-label={t.undoOf(summary.operation)}
-                disabled={summary.isUndone || summary.command in t.links}
+                disabled={summary.isUndone || summary.command in t.links || !(may('pin') && may('unpin'))}
                 onClick={() => setChosen(summary)}
               >
                 {t.undo}

@@ -1,7 +1,8 @@
-import type { Account } from '@cluster/interface'
+import type { Account, Scope } from '@cluster/interface'
 import { useEffect } from 'preact/hooks'
 import { AddPage } from '../add.tsx'
 import { BUCKETS, BucketsPage, useHasBuckets } from '../buckets/buckets.tsx'
+import { HistoryPage } from '../history.tsx'
 import { route } from '../route.ts'
 import { server } from '../server.ts'
 import { PublicPage } from '../sharing/public.tsx'
@@ -17,11 +18,13 @@ import { Usage } from './usage.tsx'
 const PINS: NavItem = { name: 'pins', icon: 'pins', path: ['pins'] }
 const ADD: NavItem = { name: 'add', icon: 'upload', path: ['add'] }
 const PUBLIC: NavItem = { name: 'public', icon: 'link', path: ['public'] }
+const HISTORY: NavItem = { name: 'history', icon: 'history', path: ['history'] }
 const TOKENS: NavItem = { name: 'tokens', icon: 'key', path: ['tokens'] }
 
 /** The dashboard of an account. Any route that is not its own, such as an administrator's, shows its pins. */
 export const AccountApp = ({ account, onChange }: { account: Account; onChange: () => void }) => {
-  const pages = [PINS, ...(may('read') ? [BUCKETS] : []), ...(may('add') ? [ADD] : []), PUBLIC, TOKENS]
+  const ifMay = (scope: Scope, page: NavItem) => (may(scope) ? [page] : [])
+  const pages = [PINS, ...ifMay('read', BUCKETS), ...ifMay('add', ADD), PUBLIC, ...ifMay('read', HISTORY), TOKENS]
   const hasBuckets = useHasBuckets()
   const current = pages.find(({ path }) => path[0] === route.value.path[0]) ?? PINS
   const isAdded = upload.value?.phase === 'done'
@@ -38,6 +41,7 @@ export const AccountApp = ({ account, onChange }: { account: Account; onChange: 
         </>
       )}
       {current === PUBLIC && <PublicPage />}
+      {current === HISTORY && <HistoryPage />}
       {current === TOKENS && (
         <>
           <h1>{accountTexts.tokens.title}</h1>
