@@ -61,7 +61,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }}: Peers disagree on a shared setting, such as the API users or the default replication factors."
-          description: "Give each setting the same value in the service.json or `CLUSTER_*` variables of every peer. A password and its hash count as the same value. Then run `ipfs-cluster-ctl config reload` on each changed peer, and restart it if that says so. `ipfs-cluster-ctl replication set` overrides the replication factors on all peers but older releases, which need its value in their service.json."
+          description: "Give each setting the same value in the service.json or `CLUSTER_*` variables of every peer. A password and its hash count as the same value. Then run `ipfs-cluster-ctl config reload` on each changed peer, and restart it if that says so. `ipfs-cluster-ctl replication set` overrides the replication factors, and names the peers that still need its value in their service.json."
           runbook_url: docs/operations/runbook.md#clustersettingsdiffer
       - alert: ClusterPeerNotReady
         expr: |-

@@ -51,7 +51,7 @@ const TABLE = {
     severity: 'warning',
     scope: 'cluster',
     meaning: 'Peers disagree on a shared setting, such as the API users or the default replication factors.',
-    fix: 'Give each setting the same value in the service.json or `CLUSTER_*` variables of every peer. A password and its hash count as the same value. Then run `ipfs-cluster-ctl config reload` on each changed peer, and restart it if that says so. `ipfs-cluster-ctl replication set` overrides the replication factors on all peers but older releases, which need its value in their service.json.',
+    fix: 'Give each setting the same value in the service.json or `CLUSTER_*` variables of every peer. A password and its hash count as the same value. Then run `ipfs-cluster-ctl config reload` on each changed peer, and restart it if that says so. `ipfs-cluster-ctl replication set` overrides the replication factors, and names the peers that still need its value in their service.json.',
     test: differingSettings,
   },
   ClusterPeerNotReady: {
