@@ -605,6 +605,25 @@ describe('blocks that their owner frees', () => {
   })
 })
 
+it('says that IPFS has taken a batch only once it has all blocks, also those of a slow sender', async () => {
+  const { store, node, clock } = new Peer()
+  const rest = Promise.withResolvers<void>()
+  async function* slowly() {
+    yield one
+    await rest.promise
+    yield two
+  }
+  const onTaken = vi.fn()
+  await store.beginUpload(plainTerms('u'))
+  const storing = store.storeBatch(batch('u', [one, two], slowly()), { onTaken })
+  await settle()
+  await clock.advance(2_000)
+  expect([node.has(one.cid), onTaken.mock.calls.length]).toEqual([true, 0])
+  rest.resolve()
+  await storing
+  expect([node.has(two.cid), onTaken.mock.calls.length]).toEqual([true, 1])
+})
+
 it('replaces a corrupt copy of a block that is sent without a query', async () => {
   const { store, node } = new Peer()
   for (const { cid, data } of [one, two]) node.stored.set(keyOf(parseCid(cid)), new Uint8Array(data.length))

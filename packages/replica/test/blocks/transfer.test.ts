@@ -2,14 +2,15 @@ import type { Block, PeerId } from '@cluster/interface'
 import { BATCH_BYTES, type BatchMessage, type SmallUpload } from '@cluster/peer-kit/rpc'
 import { allocateBuffer, releaseBuffer } from '@cluster/runtime/buffers'
 import { settle, VirtualClock } from '@cluster/testkit'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { SendDeps } from '../../src/blocks/send/deps.ts'
 import { BlockSender } from '../../src/blocks/send/sender.ts'
 import type { TransferTerms } from '../../src/blocks/send/transfer.ts'
+import type { WriteOptions } from '../../src/blocks/store/store.ts'
 
 const BLOCK_BYTES = 256 * 1024
 const PER_BATCH = BATCH_BYTES / BLOCK_BYTES
-const PEERS = ['a', 'b', 'c', 'go']
+const PEERS = ['self', 'a', 'b', 'c', 'go']
 
 /** A transfer of buffers that their owner releases as early as it may. Each peer reads them as late as it may. */
 function transferTo(peers: readonly PeerId[], terms: Partial<TransferTerms> = {}) {
@@ -38,9 +39,19 @@ function transferTo(peers: readonly PeerId[], terms: Partial<TransferTerms> = {}
     },
     endUpload: async () => true,
   }
+  const store = {
+    beginUpload: async () => 'push',
+    missingBlocks: (blocks: readonly unknown[]) => remote.missingBlocks('self', blocks),
+    async storeBatch(messages: AsyncIterable<BatchMessage>, { onTaken }: WriteOptions) {
+      await remote.storeBatch('self', messages)
+      onTaken?.()
+      await delays.get('disk')
+    },
+  }
   const failureLog = { failed() {}, recovered() {} }
-  const deps = { self: 'self', remote, failureLog, peerSet: { storagePeers: () => PEERS }, clock: new VirtualClock() }
-  // The cast is safe: a transfer to other peers uses nothing else.
+  const peerSet = { storagePeers: () => PEERS }
+  const deps = { self: 'self', store, remote, failureLog, peerSet, clock: new VirtualClock() }
+  // The cast is safe: these transfers use nothing else.
   const sender = new BlockSender(deps as unknown as SendDeps)
   const transfer = sender.open(peers, { bytesMax: Infinity, ...terms }, new AbortController().signal)
   const put = async (count: number) => {
@@ -54,7 +65,7 @@ function transferTo(peers: readonly PeerId[], terms: Partial<TransferTerms> = {}
   }
   const held = () => sent.filter(({ data }) => data.length > 0).length
   const hasAll = (peer: PeerId) => new Set(read.get(peer)).size === sent.length
-  return { transfer, put, held, hasAll, delays }
+  return { transfer, put, held, hasAll, delays, read }
 }
 
 test.each([3, 6 * PER_BATCH + 1])('each of %i blocks is freed once all destinations have read it', async (count) => {
@@ -64,6 +75,21 @@ test.each([3, 6 * PER_BATCH + 1])('each of %i blocks is freed once all destinati
   await transfer.flush({ isWhole: true })
   expect(['a', 'b', 'go'].filter(hasAll)).toHaveLength(3)
   expect(held()).toBe(0)
+})
+
+test('an upload goes on for six batches while the disk is flushed, keeps one in memory, and ends only afterwards', async () => {
+  const { transfer, put, held, hasAll, delays, read } = transferTo(['self'])
+  const disk = Promise.withResolvers<void>()
+  delays.set('disk', disk.promise)
+  const stored = vi.fn()
+  const storing = put(8 * PER_BATCH)
+    .then(() => transfer.flush({ isWhole: true }))
+    .then(stored)
+  for (let turn = 0; turn < 10 * PER_BATCH; turn++) await settle()
+  expect([read.get('self')?.length, held(), stored.mock.calls.length]).toEqual([6 * PER_BATCH, PER_BATCH, 0])
+  disk.resolve()
+  await storing
+  expect([hasAll('self'), held()]).toEqual([true, 0])
 })
 
 test('the first blocks are kept for a replacement, and freed when the upload ends', async () => {

@@ -9,11 +9,14 @@ import {
 } from '@cluster/peer-kit/rpc'
 import { Channel, PEER_TIMEOUT_MS, unlessAborted, within } from '@cluster/runtime'
 import { borrowBuffers } from '@cluster/runtime/buffers'
+import type { WriteOptions } from '../store/store.ts'
 import { refsOf } from '../store/stored-copies.ts'
 import { type SendDeps, type Store, storeOn } from './deps.ts'
 
-/** Batches in flight. They stay in memory, so that no destination depends on another. */
+/** Batches in flight that are in memory. They stay there, so that no destination depends on another. */
 const WINDOW = 3
+/** This peer's IPFS may have taken as many more, which only wait for the disk. A flush would otherwise stall the upload. */
+const CALLS_MAX = 2 * WINDOW
 /** A lease is renewed after this long without a call, since a peer takes a silent upload for interrupted after a minute. */
 const RENEWAL_MS = 20_000
 /** A lease lasts at least a minute after its last call, also across a restart, so for this long it needs no confirmation. */
@@ -45,6 +48,8 @@ export class Destination {
   readonly #dropped = new AbortController()
   readonly #call = { signal: this.#dropped.signal }
   readonly #running = new Set<Promise<unknown>>()
+  /** Each resolves when a batch has left memory. */
+  readonly #window = new Set<Promise<void>>()
   /** Undefined until the first call. A peer without batches, such as a Go peer, takes a stream and has no lease. */
   #route: 'lease' | 'stream' | undefined
   #stream: Channel<Borrowed> | undefined
@@ -82,8 +87,15 @@ export class Destination {
     await this.#open(() => this.#store.beginUpload(this.#terms, this.#call))
     if (batch.blocks.length === 0) return
     if (this.#route === 'stream') return this.#sendToStream(batch.blocks)
-    void this.#run(() => this.#deliver(batch))
-    while (this.#running.size >= WINDOW) await Promise.race(this.#running)
+    const { promise: left, resolve } = Promise.withResolvers<void>()
+    const onLeft = () => {
+      this.#window.delete(left)
+      resolve()
+    }
+    this.#window.add(left)
+    void this.#run(() => this.#deliver(batch, onLeft)).then(onLeft)
+    while (this.#window.size >= WINDOW) await Promise.race(this.#window)
+    while (this.#running.size >= CALLS_MAX) await Promise.race(this.#running)
   }
 
   /** Returns the blocks of which the peer has no intact copy. */
@@ -181,17 +193,21 @@ export class Destination {
     this.movedAt = this.#deps.clock.monotonic()
   }
 
-  /** Sends the blocks that the peer lacks. */
-  async #deliver(batch: Batch): Promise<void> {
+  /** Sends the blocks that the peer lacks. Calls `onLeft` if they leave memory before they are stored. */
+  async #deliver(batch: Batch, onLeft: () => void): Promise<void> {
     const { blocks, areMissing } = batch
-    using _ = borrowBlocks(blocks)
+    using loan = borrowBlocks(blocks)
     const missing = areMissing ? blocks : await this.missingOf(blocks, this.#call)
     // A collection may have deleted a block since the query.
     if (missing.length < blocks.length && (await isFound(this.#storeBatch(batch, missing, this.#call)))) return
-    await this.#storeBatch(batch, blocks, this.#call)
+    const onTaken = () => {
+      loan[Symbol.dispose]()
+      onLeft()
+    }
+    await this.#storeBatch(batch, blocks, { ...this.#call, onTaken })
   }
 
-  #storeBatch(batch: Omit<Batch, 'areMissing'>, sent: readonly Block[], options: AbortOptions): Promise<void> {
+  #storeBatch(batch: Omit<Batch, 'areMissing'>, sent: readonly Block[], options: WriteOptions): Promise<void> {
     const { blocks, restBytes } = batch
     const header = { upload: this.#terms.upload, blocks: refsOf(blocks), restBytes }
     return this.#store.storeBatch(this.#messages(header, sent), { ...options, isHashed: this.peer === this.#deps.self })

@@ -67,7 +67,7 @@ export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
   readonly isLeaving: () => boolean
 }
 
-type WriteOptions = Pick<Batch, 'isHashed'> & AbortOptions
+export type WriteOptions = Pick<Batch, 'isHashed' | 'onTaken'> & AbortOptions
 
 /** The store's part in a garbage collection. Disposing of it lets writes in again. */
 export interface Collection extends Disposable {
@@ -142,7 +142,14 @@ export class BlockStore {
     const lease = leases.running(header.upload)
     using _ = leases.use(lease)
     using blocks = new Arrivals(header.blocks, { [Symbol.asyncIterator]: () => iterator }, clock)
-    const batch = { ...header, lease, refs: header.blocks, blocks, isHashed: options.isHashed }
+    const batch = {
+      ...header,
+      lease,
+      refs: header.blocks,
+      blocks,
+      isHashed: options.isHashed,
+      onTaken: options.onTaken,
+    }
     await blocks.begun
     const late = await this.#store(batch, options)
     // A slow sender's other blocks wait in memory, so that a batch takes two nodes at most.

@@ -39,6 +39,8 @@ export interface Batch {
   readonly blocks: readonly Block[] | Arrivals
   /** Whether this peer has already checked `blocks` against their CIDs. */
   readonly isHashed?: boolean | undefined
+  /** Called once IPFS has taken all blocks, which may be well before they are on disk. */
+  readonly onTaken?: (() => void) | undefined
 }
 
 export type WholeBatch = Batch & { readonly blocks: readonly Block[] }
@@ -89,6 +91,7 @@ export async function writeBatches(deps: Deps, batches: readonly Batch[], option
         await found.assertPresent(unsent)
         stall.setLimit(STALL_MS)
       }
+      if (late.length === 0) for (const { onTaken } of batches) onTaken?.()
       const leased = (all: readonly BlockRef[]) => (late.length > 0 ? all.filter(({ cid }) => sent.has(cid)) : all)
       const shares = batches.map((batch) => ({ lease: batch.lease, refs: leased(batch.refs) }))
       node = await addNode(shares, rawLinks(cidsOf(leased(refs))))
