@@ -139,7 +139,8 @@ it('keeps a lost pin of a CID that was unpinned before', async () => {
   await peers.run(cluster.unpin(cid))
   await peers.pass(1_000)
   await peers.stop(0)
-  const log = peers.disks[0]?.raft.image ?? {}
+  const { raftFolder } = peers.disks[0] ?? expect.unreachable()
+  const log = raftFolder.disk.image
   const oldCopy = structuredClone(log)
   await peers.resume(0)
   await peers.run(peers.at(0).cluster.pin(pinOf(cid)))
@@ -147,7 +148,8 @@ it('keeps a lost pin of a CID that was unpinned before', async () => {
   await peers.stop(0)
   Object.assign(log, oldCopy)
   const { adoption, saved } = storeAt('done')
-  Object.assign(peers.disks[0] ?? {}, { adoption, stateStores: memoryStores() })
+  raftFolder.stateStores = memoryStores()
+  Object.assign(peers.disks[0] ?? {}, { adoption })
   await peers.resume(0)
   await peers.pass(3_000)
   expect(peers.ipfs(0).pinned.has(cid)).toBe(true)

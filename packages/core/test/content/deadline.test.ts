@@ -2,96 +2,114 @@ import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type AddSource, PinType, pinOf } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
-import { encodePinRecord } from '@cluster/pinset'
-import { MemoryLogger, VirtualClock } from '@cluster/testkit'
+import { rawBlock, stream } from '@cluster/connector-kit/testing'
+import { RaftFolder } from '@cluster/consensus-raft'
+import { type AddSource, IpfsPinStatus, PinType, pinOf } from '@cluster/interface'
+import { eventually } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { formatOperation } from '../../../peer-kit/src/operation.ts'
 import { defaultHistorySettings } from '../../../peer-kit/src/settings/history.ts'
-import { migrateTrash } from '../../../replica/src/history/former-trash.ts'
-import { History } from '../../../replica/src/history/history.ts'
-import { levelHistoryStores, plansIn } from '../../../replica/src/history/stores.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
+import { levelHistoryStores } from '../../../replica/src/history/stores.ts'
 import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
 import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { addOptions } from '../../../replica/test/support/uploads.ts'
-import { AutoGc } from '../../src/holds/index.ts'
+import { createPeer } from '../../src/index.ts'
 import { ALL, flat, once } from '../accounts/support.ts'
+import { Peers } from '../history/peers.ts'
+import { MemoryConsensus } from '../support/memory-consensus.ts'
 import { now, pass, reaches, run, until, virtualPeer } from '../support/virtual-peer.ts'
+import { PEERS } from '../support/world.ts'
 
 const GRACE_MS = 8_000
 const settings = { ...defaultHistorySettings, gracePeriodMs: GRACE_MS }
-const [a, b, c] = [cidOf('a'), cidOf('b'), cidOf('c')]
+const blocks = [rawBlock('a'), rawBlock('b'), rawBlock('c'), rawBlock('garbage')] as const
+const [{ cid: a }, { cid: b }, { cid: c }, { cid: garbage }] = blocks
 
-describe('a data directory', () => {
-  async function folder() {
-    const path = await mkdtemp(join(tmpdir(), 'deadline-'))
-    onTestFinished(() => rm(path, { recursive: true }))
-    const historyPath = join(path, 'history')
-    const clock = new VirtualClock()
-    const logger = new MemoryLogger()
+it.each([
+  ['counts the period from a removal that it has missed', 0],
+  ['believes no removal that is dated before it stopped', -2_000],
+])('a peer that returns %s', async (_, offMs) => {
+  const nodes: DagIpfs[] = []
+  const prepare = ({ disks }: Peers) => void nodes.push(...disks.map(({ ipfs }) => new DagIpfs(ipfs)))
+  const peers = await Peers.start(3, settings, { cluster: { autoGc: true }, raft: { trailingEntries: 100 }, prepare })
+  const { clock } = peers
+  for (const node of nodes) await node.fake.blockPut(stream([blocks[0]]))
+  await peers.run(peers.at(0).cluster.pin(pinOf(a)))
+  await peers.pass(1_000)
+  await peers.stop(2)
+  await peers.pass(1_000)
+  peers.clocksOffMs[0] = offMs
+  const removedAt = clock.now()
+  await peers.run(peers.at(0).cluster.unpin(a))
+  await peers.pass(removedAt + GRACE_MS / 2 - clock.now())
+  const deadline = (offMs === 0 ? removedAt : clock.now()) + GRACE_MS
+  await peers.resume(2)
+  await peers.pass(deadline - 100 - clock.now())
+  expect(nodes[2]?.has(a)).toBe(true)
+  await peers.pass(GRACE_MS / 2 - 1_000)
+  expect(nodes[2]?.has(a)).toBe(false)
+})
+
+describe('a data directory of release 1.2.0', () => {
+  /** That release has run for 100 s: `c` is held for undo, and `a` and `b` are in the trash. */
+  async function machine({ isComplete }: { isComplete: boolean }) {
+    const folder = new RaftFolder(await mkdtemp(join(tmpdir(), 'deadline-')))
+    onTestFinished(() => rm(folder.path, { recursive: true }))
+    const memory = new MemoryConsensus()
+    memory.members.push(PEERS[0])
+    const { clock } = memory
     const write = async (store: string, records: Record<string, string>) => {
       await using level = await levelHistoryStores(store).open(() => {})
       for (const [key, value] of Object.entries(records)) await level.put(Buffer.from(key), Buffer.from(value))
     }
-    const start = async <T>(work: (autoGc: AutoGc, history: History) => Promise<T>) => {
-      await migrateTrash({ path, historyPath }, { settings, clock, logger })
-      const history = await History.open({ stores: levelHistoryStores(historyPath), settings, clock, logger })
-      const ipfs = Object.assign(new FakeIpfs(), { blockSizes: async () => [1] })
-      const deps = { history, ipfs, clock, logger, steadyClock: clock, gracePeriodMs: GRACE_MS }
-      const autoGc = await AutoGc.open({ ...deps, state: { get: async () => undefined } })
-      return work(autoGc, history).finally(() => history.close())
+    await write(folder.historyPath, { [`h${c}`]: `7 0123456789ab ${clock.now() + 500} -1 ${PinType.data} 0` })
+    await write(join(folder.path, 'trash'), { '!': '{"now":100000}', [a]: '99000', [b]: 'garbled' })
+    if (isComplete) await mkdir(join(folder.historyPath, 'plans', 'trash-is-complete'), { recursive: true })
+    const node = new DagIpfs(new FakeIpfs())
+    await node.fake.blockPut(stream(blocks))
+    node.fake.pinned.set(c, IpfsPinStatus.recursive)
+    node.fake.repo = { repoSize: 1_000n, storageMax: 10n ** 12n }
+    async function start() {
+      const { cluster, stop, internals } = await createPeer({
+        ipfs: node.fake,
+        clock,
+        consensus: () => ({ ...memory.provider(PEERS[0], { ready: Promise.resolve() }), folder }),
+        settings: {
+          cluster: { autoGc: true, history: settings },
+          disk: { metric_ttl: 30_000, metric_type: 'freespace', gc_when_full: true },
+        },
+      })
+      /** Each reason for which the content is kept, and for how much longer. */
+      const holdsOf = async (cid: string) =>
+        (await cluster.explain(cid)).peers[0]?.holds?.map(({ reason, until = 0 }) => [reason, until - clock.now()])
+      return { holdsOf, runOutOfRoom: () => internals.capacity.garbage.overflowed(), [Symbol.asyncDispose]: stop }
     }
-    /** The files of release 1.2.0, which has run for 100 s: `c` is held for undo, and `a` and `b` are in the trash. */
-    const writeFormer = async ({ isComplete }: { isComplete: boolean }) => {
-      await write(historyPath, { [`h${c}`]: `7 0123456789ab ${clock.now() + 500} -1 ${PinType.data} 0` })
-      await write(join(path, 'trash'), { '!': '{"now":100000}', [a]: '99000', [b]: 'garbled' })
-      if (isComplete) await mkdir(join(plansIn(historyPath), 'trash-is-complete'), { recursive: true })
-    }
-    return { path, clock, start, writeFormer }
+    return { folder, clock, node, start }
   }
 
-  const spared = async (autoGc: AutoGc) => {
-    autoGc.beginCollection('automatic', {})
-    return (await Array.fromAsync(autoGc.list())).flat().map(({ root }) => root)
-  }
-
-  it('counts the period from a removal that its peer has missed, but believes no other earlier time', async () => {
-    const { clock, start } = await folder()
-    await start(async (_, history) => history.opened(0))
-    const stoppedAt = clock.now()
-    await clock.advance(3 * GRACE_MS)
-    const deadlines = await start(async (_, history) =>
-      [stoppedAt + 1_000, stoppedAt - 1_000].map((time, i) => {
-        const cid = cidOf(`removed ${i}`)
-        const operation = formatOperation({ id: '0123456789ab', command: 'unpin', user: '', time, hasGrace: false })
-        const write = { index: i + 1, term: 1, cid, key: cidToBytes(cid), value: undefined, pin: undefined, operation }
-        history.record(write, encodePinRecord(pinOf(cid)))
-        return history.gracePeriods.get(cid)?.until
-      }),
-    )
-    expect(deadlines).toEqual([stoppedAt + 1_000 + GRACE_MS, clock.now() + GRACE_MS])
-  })
-
-  it('of release 1.2.0 keeps each root for as long as that release would have', async () => {
-    const { path, clock, start, writeFormer } = await folder()
-    await writeFormer({ isComplete: true })
-    const leftMs = async (_: AutoGc, { gracePeriods }: History) =>
-      [a, b, c].map((cid) => (gracePeriods.get(cid)?.until ?? 0) - clock.now())
-    for (const _ of [1, 2]) expect(await start(leftMs)).toEqual([GRACE_MS - 1_000, GRACE_MS, GRACE_MS + 500])
-    expect(await start(async (_, history) => [a, c].map((cid) => history.grace.isInGracePeriod(cid)))).toEqual([
-      false,
-      true,
-    ])
-    expect((await start(spared)).sort()).toEqual([a, b, c].sort())
-    expect(existsSync(join(path, 'trash'))).toBe(false)
+  it('keeps each root for as long as that release would have', async () => {
+    const { folder, clock, node, start } = await machine({ isComplete: true })
+    for (const _ of [1, 2]) {
+      await using peer = await start()
+      expect(await peer.holdsOf(a)).toEqual([['grace-period', GRACE_MS - 1_000]])
+      expect(await peer.holdsOf(b)).toEqual([['grace-period', GRACE_MS]])
+      expect(await peer.holdsOf(c)).toContainEqual(['undo', GRACE_MS + 500])
+    }
+    expect(existsSync(join(folder.path, 'trash'))).toBe(false)
+    await using peer = await start()
+    peer.runOutOfRoom()
+    await clock.advance(1_000)
+    await eventually(() => clock.advance(1).then(() => !node.has(garbage)), { intervalMs: 5 })
+    expect([a, b, c].map((cid) => node.has(cid))).toEqual([true, true, true])
   })
 
   it('whose trash another release has not kept is not collected for one period', async () => {
-    const { start, writeFormer } = await folder()
-    await writeFormer({ isComplete: false })
-    await expect(start(spared)).rejects.toMatchObject({ code: 'GC_MUST_WAIT' })
+    const { clock, node, start } = await machine({ isComplete: false })
+    await using peer = await start()
+    for (const cid of [a, garbage]) expect(await peer.holdsOf(cid)).toEqual([['unknown-age', GRACE_MS]])
+    const deadline = clock.now() + GRACE_MS
+    peer.runOutOfRoom()
+    await eventually(() => clock.advance(1_000).then(() => !node.has(garbage)), { intervalMs: 1 })
+    expect(clock.now()).toBeGreaterThanOrEqual(deadline)
   })
 })
 

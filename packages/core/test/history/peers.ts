@@ -1,6 +1,7 @@
+import { MemoryFolder } from '@cluster/consensus-raft'
 import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
 import { peerHandlers } from '@cluster/peer-kit/rpc'
-import { MemoryDisk, MemoryNetwork, MemoryStorage } from '@cluster/raft'
+import { MemoryNetwork } from '@cluster/raft'
 import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
 import { onTestFinished } from 'vitest'
 import { createRemotePeers, type PeerClient } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
@@ -8,15 +9,13 @@ import { defaultHistorySettings, type HistorySettings } from '../../../peer-kit/
 import { memoryHistoryStores } from '../../../replica/src/history/stores.ts'
 import { MemoryLedger } from '../../../replica/src/tracker/memory-ledger.ts'
 import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
+import { createPeer, type RaftPeer } from '../../src/index.ts'
 import { defaultSettings } from '../../src/node/default-settings.ts'
 import type { PeerSettings } from '../../src/node/peer-adapters.ts'
-import { memoryStores } from '../../src/testing/index.ts'
-import { type ComposedPeer, composePeer } from '../support/compose.ts'
 import { eachReceived, jsonMetrics, PEERS, received } from '../support/world.ts'
 
 const disks = (id: PeerId) => ({
-  raft: new MemoryDisk(),
-  stateStores: memoryStores(),
+  raftFolder: new MemoryFolder(),
   history: memoryHistoryStores(),
   ledger: new MemoryLedger(),
   ipfs: new FakeIpfs(id),
@@ -26,11 +25,12 @@ type Handler = (arg: unknown, context: unknown) => Promise<never> & AsyncIterabl
 
 interface PeersOptions {
   readonly cluster?: Partial<PeerSettings['cluster']>
+  readonly raft?: Partial<PeerSettings['raft']>
   /** Runs before the peers start. */
   prepare?(peers: Peers): void
 }
 
-/** Complete peers with real raft, in memory and in virtual time. Their stores survive a restart. */
+/** Peers from `createPeer` with real raft, in memory and in virtual time. Their stores survive a restart. */
 export class Peers {
   readonly clock = new VirtualClock()
   readonly logger = new MemoryLogger()
@@ -42,20 +42,23 @@ export class Peers {
   readonly unknown = new Set<string>()
   /** The methods of all calls between peers so far. */
   readonly calls: string[] = []
+  /** How far the system clock of each peer is wrong. */
+  readonly clocksOffMs: number[] = []
   /** Carries raft's messages. */
   readonly network = new MemoryNetwork()
-  readonly #running = new Map<PeerId, ComposedPeer>()
+  readonly #running = new Map<PeerId, RaftPeer>()
   readonly #subscribers = new Map<PeerId, (data: Uint8Array, from: PeerId) => void>()
+  readonly #onConnect = new Set<(peer: PeerId) => void>()
   readonly #settings: PeerSettings
 
-  private constructor(count: number, history: Partial<HistorySettings>, cluster: PeersOptions['cluster']) {
+  private constructor(count: number, history: Partial<HistorySettings>, { cluster, raft }: PeersOptions) {
     this.ids = PEERS.slice(0, count)
     this.disks = this.ids.map(disks)
     this.#settings = {
       ...defaultSettings,
       allocateBy: ['freespace'],
       disk: { metric_ttl: 30_000, metric_type: 'freespace', gc_when_full: true },
-      raft: { ...defaultSettings.raft, trailingEntries: 0, snapshotThreshold: 1, snapshotIntervalMs: 10_000 },
+      raft: { ...defaultSettings.raft, trailingEntries: 0, snapshotThreshold: 1, snapshotIntervalMs: 10_000, ...raft },
       cluster: { ...defaultSettings.cluster, ...cluster, history: { ...defaultHistorySettings, ...history } },
     }
   }
@@ -65,7 +68,7 @@ export class Peers {
     history: Partial<HistorySettings> = {},
     options: PeersOptions = {},
   ): Promise<Peers> {
-    const peers = new Peers(count, history, options.cluster)
+    const peers = new Peers(count, history, options)
     options.prepare?.(peers)
     onTestFinished(async () => {
       await peers.run(Promise.all([...peers.#running.values()].map((peer) => peer.stop())))
@@ -75,7 +78,7 @@ export class Peers {
     return peers
   }
 
-  at(index: number): ComposedPeer {
+  at(index: number): RaftPeer {
     const peer = this.#running.get(this.ids[index] ?? '')
     if (peer === undefined) throw new RangeError(`peer ${index} is not running`)
     return peer
@@ -94,6 +97,11 @@ export class Peers {
 
   resume(index: number): Promise<void> {
     return this.run(this.#start(index))
+  }
+
+  /** Tells the peers that their connections are new, so that they ask each other again what they run. */
+  reconnect(): void {
+    for (const listener of this.#onConnect) for (const peer of this.#running.keys()) listener(peer)
   }
 
   /** Advances time until the promise settles. */
@@ -122,15 +130,17 @@ export class Peers {
 
   async #start(index: number): Promise<void> {
     const self = this.ids[index] ?? ''
-    const { raft, ...stores } = this.disks[index] ?? disks(self)
-    const adapters = {
-      ...stores,
+    const peer = await createPeer({
+      ...(this.disks[index] ?? disks(self)),
       self,
       version: '1.1.6',
-      clock: this.clock,
+      clock: {
+        now: () => this.clock.now() + (this.clocksOffMs[index] ?? 0),
+        monotonic: () => this.clock.monotonic(),
+        schedule: (delayMs, run) => this.clock.schedule(delayMs, run),
+      },
       random: new SeededRandom(index + 1),
       logger: this.logger,
-      raftStorage: new MemoryStorage(raft),
       raftTransport: this.network.transport(self),
       pubsub: {
         publish: async (_: string, data: Uint8Array) => {
@@ -144,14 +154,19 @@ export class Peers {
       addresses: { addressesOf: () => [], learn: async () => {}, forget: async () => {} },
       host: { addresses: () => [], bandwidth: () => new Map() },
       isConnected: (peer: PeerId) => this.#running.has(peer),
-      clusterId: () => undefined,
-    }
-    const servers = this.ids.map((id) => ({ id, suffrage: 'voter' as const }))
-    const peer = await composePeer(adapters, this.#settings, { servers })
+      connections: {
+        onConnect: (listener) => {
+          this.#onConnect.add(listener)
+          return () => void this.#onConnect.delete(listener)
+        },
+      },
+      initPeerset: this.ids,
+      settings: this.#settings,
+      waitUntilReady: false,
+      keepAlive: false,
+    })
     this.#running.set(self, peer)
-    await peer.start()
-    await peer.consensus.readBarrier()
-    await peer.startTasks()
+    await peer.ready
   }
 
   #client(from: PeerId): PeerClient {

@@ -396,8 +396,7 @@ describe('a bulk change', () => {
     const plan = () => peers.all(cluster.bulk(each<BulkChange>([{ type: 'unpin', cid: a }]), { isDryRun: true }))
     expect(await plan()).toMatchObject([{ what: '' }])
     peers.unknown.add('Consensus.Features').add('Consensus.ClusterID')
-    // Without connection events, a recorded release holds for a minute.
-    await peers.clock.advance(60_000)
+    peers.reconnect()
     expect(await plan()).toMatchObject([{ what: 'no undo' }])
   })
 

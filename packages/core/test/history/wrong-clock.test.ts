@@ -1,110 +1,119 @@
-import { type Clock, pinOf } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
-import { encodePinRecord } from '@cluster/pinset'
-import { MemoryLogger, VirtualClock } from '@cluster/testkit'
-import { describe, expect, it, onTestFinished } from 'vitest'
-import { formatOperation } from '../../../peer-kit/src/operation.ts'
-import { defaultHistorySettings } from '../../../peer-kit/src/settings/history.ts'
-import { History } from '../../../replica/src/history/history.ts'
+import { MemoryFolder } from '@cluster/consensus-raft'
+import { type BulkChange, pinOf } from '@cluster/interface'
+import { MemoryFiles } from '@cluster/testkit'
+import { describe, expect, it } from 'vitest'
+import { defaultHistorySettings, type HistorySettings } from '../../../peer-kit/src/settings/history.ts'
 import { memoryHistoryStores } from '../../../replica/src/history/stores.ts'
+import { MemoryLedger } from '../../../replica/src/tracker/memory-ledger.ts'
 import { cidOf } from '../../../replica/test/support/cids.ts'
-import { SteadyClock } from '../../src/claims/expiry/steady-clock.ts'
+import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
+import { flat } from '../accounts/support.ts'
+import { clockOffBy, now, pass, run, until, virtualPeer } from '../support/virtual-peer.ts'
 
-const HOUR = 3_600_000
+const MINUTE = 60_000
+const HOUR = 60 * MINUTE
 const DAY = 24 * HOUR
 const YEAR = 365 * DAY
 const [a, b] = [cidOf('a'), cidOf('b')]
 
-/** The history of a peer whose system clock is off by `offMs`. */
-async function peer(gracePeriodMs = DAY) {
-  const real = new VirtualClock()
-  const [stores, logger] = [memoryHistoryStores(), new MemoryLogger()]
-  let [offMs, index] = [0, 0]
-  const clock: Clock = {
-    now: () => real.now() + offMs,
-    monotonic: () => real.monotonic(),
-    schedule: (ms, run) => real.schedule(ms, run),
+/** A peer that has pinned `a` and `b`, and whose system clock can be set. `now()` is the true time. */
+async function machine(history: Partial<HistorySettings> = {}) {
+  const off = { ms: 0 }
+  const ipfs = new FakeIpfs()
+  const disks = {
+    ipfs,
+    raftFolder: new MemoryFolder(),
+    history: memoryHistoryStores(),
+    ledger: new MemoryLedger(),
+    files: new MemoryFiles(),
   }
-  const open = (ms: number) =>
-    History.open({ stores, settings: { ...defaultHistorySettings, gracePeriodMs: ms }, clock, logger })
-  let history = await open(gracePeriodMs)
-  onTestFinished(() => history.close())
+  const start = (changed?: Partial<HistorySettings>) => {
+    const settings = { cluster: { history: { ...defaultHistorySettings, gracePeriodMs: DAY, ...history, ...changed } } }
+    return virtualPeer({ ...disks, clock: clockOffBy(off), settings })
+  }
+  let peer = await start()
+  for (const cid of [a, b]) await run(peer.cluster.pin(pinOf(cid)))
+  await until(() => ipfs.pinned.size === 2)
+  const entries = () => run(flat(peer.cluster.history()))
   return {
-    clock,
-    logger,
-    pass: (ms: number) => real.advance(ms),
-    async setClock(ms: number, { restarts = false, graceMs = gracePeriodMs } = {}) {
-      if (restarts) await history.close()
-      offMs = ms
-      if (restarts) history = await open(graceMs)
-      await history.grace.followClock({})
+    entries,
+    pinned: () => [a, b].filter((cid) => ipfs.pinned.has(cid)),
+    /** Returns the true time. A running peer notices the change within a minute. */
+    async setClock(ms: number, { restarts = false, changed = {} } = {}): Promise<number> {
+      if (restarts) await run(peer.stop())
+      off.ms = ms
+      if (restarts) peer = await start(changed)
+      return now()
     },
-    remove(cid: string) {
-      const id = `${++index}`.padStart(12, '0')
-      const operation = formatOperation({ id, command: 'bulk', user: '', time: clock.now(), hasGrace: true })
-      const write = { index, term: 1, cid, key: cidToBytes(cid), value: undefined, pin: undefined, operation }
-      history.record(write, encodePinRecord(pinOf(cid)))
+    /** Returns the true time. */
+    async remove(cid: string): Promise<number> {
+      await run(flat(peer.cluster.bulk(ReadableStream.from<BulkChange>([{ type: 'unpin', cid }]))))
+      return now()
     },
-    hoursLeft: (cid: string) => ((history.gracePeriods.get(cid)?.until ?? 0) - clock.now()) / HOUR,
-    async entriesAfterPruning() {
-      await history.prune(clock.now(), async () => false, {})
-      return (await Array.fromAsync(history.entries())).flat().length
-    },
+    deadlineOf: async (cid: string) => (await entries()).find(({ pin }) => pin.cid === cid)?.heldUntil,
   }
 }
 
+const within = (ms: number, from: number) => expect.toSatisfy((at: number) => at > from - 1_000 && at <= from + ms)
+
 describe.each([false, true])('a grace period (with restarts: %s)', (restarts) => {
   it('that began with the clock a year ahead lasts one period from the correction', async () => {
-    const { setClock, remove, pass, hoursLeft } = await peer()
-    remove(a)
+    const { setClock, remove, deadlineOf, pinned } = await machine()
+    const removedAt = await remove(a)
     await setClock(YEAR, { restarts })
-    remove(b)
-    await pass(HOUR)
+    await remove(b)
+    await pass(3 * MINUTE)
+    const correctedAt = await setClock(0, { restarts })
+    await pass(3 * MINUTE)
+    const deadlines = [await deadlineOf(a), await deadlineOf(b)]
+    expect(deadlines).toEqual([within(0, removedAt + DAY), within(MINUTE, correctedAt + DAY)])
     await setClock(0, { restarts })
-    expect([a, b].map(hoursLeft)).toEqual([23, 24])
-    await pass(5 * HOUR)
-    await setClock(0, { restarts })
-    expect([a, b].map(hoursLeft)).toEqual([18, 19])
+    await pass(MINUTE)
+    expect([await deadlineOf(a), await deadlineOf(b)]).toEqual(deadlines)
+    expect(pinned()).toEqual([a, b])
   })
 
   it('loses nothing to a clock that was a year behind', async () => {
-    const { setClock, remove, pass, hoursLeft } = await peer()
-    remove(a)
+    const { setClock, remove, deadlineOf, pinned } = await machine()
+    const removedAt = await remove(a)
     await setClock(-YEAR, { restarts })
-    remove(b)
-    await pass(HOUR)
+    await remove(b)
+    await pass(3 * MINUTE)
     await setClock(0, { restarts })
-    expect([a, b].map(hoursLeft)).toEqual([23, 23])
+    await pass(MINUTE)
+    for (const cid of [a, b]) expect(await deadlineOf(cid)).toEqual(within(5_000, removedAt + DAY))
+    expect(pinned()).toEqual([a, b])
   })
 })
 
 it('a shorter removal_grace_period is not taken for a wrong clock', async () => {
-  const { setClock, remove, hoursLeft } = await peer(30 * DAY)
-  remove(a)
-  await setClock(0, { restarts: true, graceMs: HOUR })
-  expect(hoursLeft(a)).toBe(30 * 24)
+  const { setClock, remove, deadlineOf } = await machine({ gracePeriodMs: 30 * DAY })
+  const removedAt = await remove(a)
+  await setClock(0, { restarts: true, changed: { gracePeriodMs: HOUR } })
+  await pass(MINUTE)
+  expect(await deadlineOf(a)).toEqual(within(0, removedAt + 30 * DAY))
 })
 
-it('the clock that ends grace periods believes a lasting jump only once they are over', async () => {
-  const { clock, logger, setClock, pass } = await peer()
-  const graceClock = new SteadyClock(clock, logger).forPeriodsOf(DAY)
-  const start = graceClock.now()
+it('a lasting jump of the clock cuts no grace period short, and is believed once they are over', async () => {
+  // For the expiry of pins, a jump is believed after an hour.
+  const { setClock, remove, pinned } = await machine({ gracePeriodMs: HOUR + 5 * MINUTE })
+  await remove(a)
   await setClock(YEAR)
-  graceClock.now()
-  await pass(23 * HOUR)
-  expect(graceClock.now()).toBe(start + 23 * HOUR)
-  await pass(HOUR)
-  expect(graceClock.now()).toBe(clock.now())
+  await remove(b)
+  await pass(HOUR + 4 * MINUTE)
+  expect(pinned()).toEqual([a, b])
+  await pass(4 * MINUTE)
+  expect(pinned()).toEqual([])
 })
 
 it('an entry from the future leaves the history with the next one, and no sooner', async () => {
-  const { setClock, remove, pass, entriesAfterPruning } = await peer()
+  const { setClock, remove, entries } = await machine({ gracePeriodMs: MINUTE, retentionMs: 5 * MINUTE })
   await setClock(YEAR)
-  remove(a)
+  await remove(a)
   await setClock(0)
-  remove(b)
-  await pass(defaultHistorySettings.retentionMs - 1)
-  expect(await entriesAfterPruning()).toBe(2)
-  await pass(1)
-  expect(await entriesAfterPruning()).toBe(0)
+  await remove(b)
+  await pass(5 * MINUTE - 1_000)
+  expect(await entries()).toHaveLength(2)
+  await pass(MINUTE + 1_000)
+  expect(await entries()).toHaveLength(0)
 })

@@ -1,10 +1,10 @@
 import { ClusterError, type PeerId } from '@cluster/interface'
 import { MemoryFiles, MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { goMembers, lacking } from '../../../peer-kit/src/rpc/fallbacks.ts'
+import { goMembers, lacking, withReleases } from '../../../peer-kit/src/rpc/fallbacks.ts'
+import { MemberReleases } from '../../../peer-kit/src/rpc/member-releases.ts'
 import { createRemotePeers, type PeerClient } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
 import { Probe } from '../../src/holdings/probe.ts'
-import { remotePeersOf } from '../support/compose.ts'
 
 const GO = { 'PinTracker.Status': { status: 0 } }
 const FIRST = { ...GO, 'Consensus.ClusterID': 'id' }
@@ -42,7 +42,9 @@ async function start(running: Record<PeerId, string>, disk = new MemoryFiles()) 
   }
   let onConnect = (_peer: PeerId) => {}
   const clock = new VirtualClock()
-  const { remote, releases } = remotePeersOf(createRemotePeers({ call, isOurs: () => true } as unknown as PeerClient), {
+  const bare = createRemotePeers({ call, isOurs: () => true } as unknown as PeerClient)
+  const releases = new MemberReleases({
+    remote: bare,
     self: 'self',
     isConnected: (peer) => peer in running,
     connections: {
@@ -54,6 +56,7 @@ async function start(running: Record<PeerId, string>, disk = new MemoryFiles()) 
     clock,
     logger: new MemoryLogger(),
   })
+  const remote = withReleases(bare, releases)
   const members = ['self', 'a', 'b', 'c']
   const peerSet = { storagePeers: () => members, isTrusted: (peer: PeerId) => members.includes(peer) }
   await releases.open(peerSet, disk)
