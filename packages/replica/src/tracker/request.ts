@@ -1,3 +1,6 @@
+/** Every request is aborted at its end, and a new reason for each would cost a stack trace. */
+const ABORTED: unknown = AbortSignal.abort().reason
+
 /** One pin attempt's handle to an IPFS request. Several attempts share the request if it is batched. */
 export interface RequestShare {
   readonly isAborted: boolean
@@ -32,6 +35,6 @@ export class IpfsRequest {
 
   /** Aborts the request, even if some attempts still need it. */
   end(): void {
-    this.#control.abort()
+    this.#control.abort(ABORTED)
   }
 }
