@@ -21,7 +21,7 @@ it('the system Node only gets the flags that it supports', () => {
   writeFileSync(join(folder, 'node'), NODE, { mode: 0o755 })
   const env = { PATH: `${folder}${delimiter}${process.env.PATH}` }
   const words = execFileSync('sh', [script, 'daemon'], { env, encoding: 'utf8' }).trim().split(' ')
-  expect(words).toContain('--max-semi-space-size=4')
+  expect(words).toContain('--max-semi-space-size=8')
   expect(words).not.toContain('--no-allocation-site-pretenuring')
   expect(words.slice(-2)).toEqual([`${script}.cjs`, 'daemon'])
 })
