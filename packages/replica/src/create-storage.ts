@@ -24,7 +24,7 @@ export interface StoragePorts
     Pick<BlockStoreDeps, 'holds' | 'autoGc' | 'isLeaving' | 'workers'>,
     Pick<SendDeps, 'peerSet' | 'monitor' | 'failureLog'>,
     Pick<CheckerDeps, 'settings' | 'files' | 'random'>,
-    Pick<TrackerDeps, 'self' | 'needs' | 'config' | 'clock'> {
+    Pick<TrackerDeps, 'self' | 'needs' | 'config' | 'clock' | 'fetchRefusal'> {
   readonly stores: Pick<ReplicaStores, 'ledger' | 'verified' | 'adoption'>
   /** Without the checks of `guardedIpfs`. */
   readonly ipfs: IpfsPort

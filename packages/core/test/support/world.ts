@@ -151,11 +151,14 @@ export class World extends MemoryConsensus {
   }
 
   /** Adds a new peer to the running cluster. */
-  async join(options: WorldOptions = {}): Promise<void> {
+  async join(options: WorldOptions = {}, settings: Partial<ClusterSettings> = {}): Promise<void> {
     const index = this.peers.size
     const id = peerIdAt(index)
     const { promise: ready, resolve } = Promise.withResolvers<void>()
-    const peer = await this.#create(id, { ...testSettings, peername: `peer${index}` }, 0, { ...options, ready })
+    const peer = await this.#create(id, { ...testSettings, peername: `peer${index}`, ...settings }, 0, {
+      ...options,
+      ready,
+    })
     this.members.push(id)
     peer.session.pinset.replace([...this.first.state.pins.values()])
     const entry = this.first.state.appliedIndex() + 1
@@ -275,8 +278,9 @@ export class World extends MemoryConsensus {
       const callee = this.peers.get(peer)?.deps
       const isRefused = callee?.consensus.sync && peerMethods[name].access !== 'open' && !callee.peerSet.isTrusted(self)
       if (isRefused && this.isLinked(self, peer)) throw new ClusterError('RPC_NOT_AUTHORIZED', { method: name })
-      const ofPeer = handlers.get(peer) ?? peerHandlers(() => reach(peer))
-      handlers.set(peer, ofPeer)
+      const node = this.peers.get(peer)?.ipfs.refusesStrangers === false ? 'public' : 'private'
+      const ofPeer = handlers.get(peer) ?? peerHandlers(() => reach(peer), { node })
+      if (callee !== undefined) handlers.set(peer, ofPeer)
       return Reflect.get(ofPeer, name)
     }
     const contextOf = ({ signal = new AbortController().signal }: AbortOptions = {}) => ({ from: self, signal })

@@ -87,6 +87,8 @@ async function pinWanted(
   const { cid } = operation
   const pin = await state.get(cid)
   if (pin === undefined || !pinnedHere(pin, self)) return { type: 'outdated', pin }
+  const refusal = run.isOffline ? undefined : await deps.fetchRefusal?.(cid)
+  if (refusal !== undefined) throw refusal
   if (operation.isDamaged) {
     await repair(deps, pin, run, signal)
     await ledger.repaired(cid)

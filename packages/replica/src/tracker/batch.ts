@@ -68,7 +68,9 @@ export async function fetchTogether(
   const outcomes = new Map<Running, Outcome | undefined>()
   const limit = clock.schedule(BATCH_MAX_MS, () => request.end())
   try {
-    const byHolder = Map.groupBy(runs, ({ operation }) => operation.findings.holder ?? '')
+    const refusals = await Promise.all(cidsOf(runs).map((cid) => deps.fetchRefusal?.(cid)))
+    const allowed = runs.filter((_, i) => refusals[i] === undefined)
+    const byHolder = Map.groupBy(allowed, ({ operation }) => operation.findings.holder ?? '')
     const smallOf = async ([holder, held]: readonly [string, readonly Running[]]) => {
       const ask = (to: AbortOptions) =>
         Promise.all([sources.sizes(holder, cidsOf(held), to), sources.connect(holder, to)])

@@ -4,6 +4,7 @@ import type {
   AbortOptions,
   CidText,
   Clock,
+  ClusterError,
   Logger,
   MultiaddrText,
   PeerId,
@@ -41,6 +42,8 @@ export interface TrackerDeps {
   readonly sources: Sources
   /** Says why IPFS must not search the network for a pin. Without it, no search is allowed. */
   readonly searchRefusal?: (cid: CidText) => Promise<Refusal | undefined>
+  /** Says why IPFS must not get a pin's blocks from any other node. */
+  readonly fetchRefusal?: (cid: CidText) => Promise<ClusterError | undefined>
   readonly policy: Pick<ConsensusPolicy, 'sync' | 'startsUnsynced'>
   readonly clock: Clock
   readonly logger: Logger

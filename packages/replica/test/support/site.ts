@@ -66,6 +66,8 @@ export class Site {
   /** The members whose nodes IPFS is connected to. */
   readonly connected = new Set(['member'])
   dial = async (_peer: string): Promise<void> => {}
+  /** The pins that IPFS must not fetch. */
+  readonly refusals = new Map<CidText, ClusterError>()
   isMemberDown = false
   /** Resolves when the other member replies. */
   reply = async (): Promise<void> => {}
@@ -181,6 +183,7 @@ export class Site {
       },
     }
     return this.#build({
+      fetchRefusal: async (cid) => this.refusals.get(cid),
       state: this.state,
       ipfs: this.ipfs,
       ledger: this.ledger,

@@ -20,7 +20,7 @@ export const NO_GRACE: GracePeriods = {
 
 export interface TrackerOptions
   extends Pick<TrackerDeps, 'state' | 'clock'>,
-    Partial<Pick<TrackerDeps, 'self' | 'logger' | 'config' | 'grace' | 'needs'>> {
+    Partial<Pick<TrackerDeps, 'self' | 'logger' | 'config' | 'grace' | 'needs' | 'fetchRefusal'>> {
   readonly ipfs: IpfsConnector
   readonly ledger: PinLedger
   readonly policy?: ReturnType<typeof trackerPolicy>

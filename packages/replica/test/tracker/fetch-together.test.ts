@@ -1,4 +1,4 @@
-import { pinOf } from '@cluster/interface'
+import { ClusterError, pinOf } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { expect, it, onTestFinished } from 'vitest'
 import { Site } from '../support/site.ts'
@@ -30,6 +30,15 @@ it('fetches small pins that wait for a member together', async () => {
   expect(await pinAll()).toEqual([])
   expect(site.fetchedTogether.length).toBeLessThanOrEqual(3)
   expect(site.ipfs.fetches).toHaveLength(20)
+})
+
+it('fetches a refused pin neither in a batch nor alone', async () => {
+  const { site, cids, pinAll } = await joinWith(100, () => 10_000)
+  const refused = cids[50] ?? ''
+  site.refusals.set(refused, new ClusterError('BACKUPS_EXPOSED', { why: 'refused' }))
+  expect(await pinAll()).toEqual([refused])
+  expect(site.fetchedTogether).toHaveLength(1)
+  expect([...site.fetchedTogether.flat(), ...site.ipfs.fetches]).not.toContain(refused)
 })
 
 it('fetches a pin alone if it is large, or its size is unknown', async () => {

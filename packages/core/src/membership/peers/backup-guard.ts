@@ -3,6 +3,7 @@
 import { formerPrivateContent, type PrivateContent, privateContent } from '@cluster/accounts'
 import {
   type AbortOptions,
+  type CidText,
   ClusterError,
   type ConsensusSession,
   ERRORS,
@@ -28,7 +29,7 @@ type OwnKind = (typeof OWN_KINDS)[number]
 
 export interface BackupGuardDeps extends MemberRecordsDeps {
   readonly consensus: Pick<ConsensusSession, 'pinset' | 'accountLog' | 'peers'>
-  readonly policy: Pick<ConsensusPolicy, 'catchUp'>
+  readonly policy: Pick<ConsensusPolicy, 'catchUp' | 'sync' | 'changesMembers' | 'mayWrite'>
   readonly ipfs: Pick<IpfsPort, 'refusesStrangers'>
   readonly remote: Pick<RemotePeers, 'features' | 'overview' | 'recordedNode'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
@@ -60,7 +61,7 @@ export class BackupGuard {
 
   constructor(deps: BackupGuardDeps) {
     this.#deps = deps
-    this.nodes = memberNodes({ ...deps, isLazy: () => !this.#guardsEntry || this.#kind === 'public' })
+    this.nodes = memberNodes({ ...deps, isLazy: () => this.#kind === 'public' })
     this.#hasVersions = new Cached(deps.clock, VERSIONS_TTL_MS, async () => {
       const { accountLog } = deps.consensus
       return accountLog !== undefined && (await privateContent(accountLog.rows)) !== undefined
@@ -85,9 +86,9 @@ export class BackupGuard {
           return 'new' as const
         },
       )
-    this.#own = this.#guardsEntry ? (stored ?? (isRestart ? undefined : 'new')) : 'public'
+    this.#own = stored ?? (isRestart ? undefined : 'new')
     const own = this.#kind === 'private' ? 'private' : this.#own
-    if (this.#guardsEntry && own !== undefined && own !== stored) await this.#record(own)
+    if (own !== undefined && own !== stored) await this.#record(own)
   }
 
   stop(): Promise<void> {
@@ -114,7 +115,9 @@ export class BackupGuard {
   }
 
   async #assertPrivateNodes(what: 'a backup' | 'objects', namesPeers: boolean, options: AbortOptions): Promise<void> {
-    const kinds = await this.#byKind(this.#deps.consensus.peers.storagePeers(), options)
+    const { consensus, policy } = this.#deps
+    const peers = new Set([...consensus.peers.storagePeers(), ...(policy.sync.offlinePeers?.() ?? [])])
+    const kinds = await this.#byKind([...peers], options)
     const [open, unknown] = [[...(kinds.public ?? []), ...(kinds.opened ?? [])], kinds.unknown ?? []]
     if (open.length + unknown.length === 0) return
     // Only accounts have objects, so their operator gets no other message.
@@ -141,7 +144,7 @@ export class BackupGuard {
   /** Call this before a peer is added. Throws BACKUPS_EXPOSED. */
   async assertMayJoin(peer: PeerId, options: AbortOptions): Promise<void> {
     const { consensus, policy, remote, clock } = this.#deps
-    if (!this.#guardsEntry || consensus.peers.storagePeers().includes(peer)) return
+    if (!policy.changesMembers || consensus.peers.storagePeers().includes(peer)) return
     const content = await this.#privateContent(options)
     if (content === undefined) return
     const kind = await within(clock, QUERY_TIMEOUT_MS, options, (to) => queryNode(remote, peer, to))
@@ -159,6 +162,9 @@ export class BackupGuard {
    */
   async assertMayRun(): Promise<void> {
     if (this.#kind === 'private' || this.#own === 'public') return
+    const { policy } = this.#deps
+    // The operator of a collaborative cluster has no say in a follower's node, so `fetchRefusal` has to do.
+    if (!policy.changesMembers && !policy.mayWrite && this.#own !== 'private') return this.#record('public')
     // Releases up to 1.3.0 kept no record, and an upgrade must not stop a peer that was public before.
     const hasChanged = this.#own !== undefined || wasPrivate(await this.nodes.recordedByOthers(this.#deps.self, {}))
     const content = hasChanged && (await this.#privateContent({}))
@@ -166,13 +172,19 @@ export class BackupGuard {
     await this.#record('public')
   }
 
-  get #kind(): 'public' | 'private' {
-    return this.#deps.ipfs.refusesStrangers() ? 'private' : 'public'
+  /**
+   * Says why this peer's node must not fetch a pin. Without a membership, a public peer can already be running when it
+   * learns of a pinset backup: as a follower, or after a partition.
+   */
+  async fetchRefusal(cid: CidText): Promise<ClusterError | undefined> {
+    if (this.#kind === 'private') return undefined
+    const pin = await this.#deps.consensus.pinset.get(cid)
+    if (pin === undefined || pinMarks(pin).savedFrom !== PINSET_BACKUP || (await this.#isAccepted())) return undefined
+    return refusal(`${cid} is a pinset backup, but the IPFS node of this peer serves strangers. Fix: ${FIXES}`)
   }
 
-  /** Only raft has versions, and decides who is a member. */
-  get #guardsEntry(): boolean {
-    return this.#deps.consensus.accountLog !== undefined
+  get #kind(): 'public' | 'private' {
+    return this.#deps.ipfs.refusesStrangers() ? 'private' : 'public'
   }
 
   /** An account's request for that CID makes no own pin. */

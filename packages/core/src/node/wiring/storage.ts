@@ -29,7 +29,7 @@ export function wireStorage(inputs: StorageInputs): StorageParts {
   const { self, clock, random, remote, isConnected, settings, logger, workers, consensus, history } = inputs.common
   const { peerSet, members, others, gate, pinset, gatedPinset, view, policy, needs, failureLog } = inputs.common
   const { operations, autoGc, guardedIpfs, removal } = inputs.capacity
-  const { adminStates, identity, monitor, links } = inputs.membership
+  const { adminStates, identity, monitor, links, backupGuard } = inputs.membership
   const holds = new HoldRegistry(inputs.common.rawIpfs)
   const probe = new Probe({ self, remote, clock })
   const ipfs = { ...guardedIpfs, unpin: removal.unpin }
@@ -52,6 +52,7 @@ export function wireStorage(inputs: StorageInputs): StorageParts {
     retentionOf: ({ ledger, blockStore }) =>
       new ReplicaRetention({ holds, state: pinset, ipfs, store: blockStore, ledger, autoGc, policy }),
     holdings: { members: nearestOf(members, self), holdings: (...args) => probe.holdings(...args) },
+    fetchRefusal: (cid) => backupGuard.fetchRefusal(cid),
     isLeaving: () => adminStates.has('leave', self) || !members().includes(self),
     peerSet,
     members,
