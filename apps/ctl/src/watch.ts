@@ -8,9 +8,9 @@ export const WATCH_HELP = `The pins move in the background, and this command onl
 watching. If the work stalls, the command prints the cause and the fix, and keeps waiting.
 The exit code is 0 only when the work is complete.`
 
-const RESUME = 'the operation may still be running: run the command again to watch it'
+const RESUME = 'the work may still be running: run the command again to watch it'
 
-/** Whether an error only interrupted the progress stream, so that the operation itself may still be running. */
+/** Whether an error only interrupted the progress stream, so that the work itself may still be running. */
 const isInterruption = (err: unknown): err is RestError =>
   err instanceof RestError && (err.status === 0 || err.code === 'STOPPED' || err.code === 'NO_LEADER')
 
@@ -49,8 +49,5 @@ export async function watch<T>(stream: AsyncIterable<T>, view: ProgressView<T>):
   }
   if (last !== undefined && view.isFinal(last)) return last
   const reached = last === undefined ? '' : ` (${view.line(last)})`
-  throw new ClientError(
-    'watching the progress',
-    `the response ended before the operation finished${reached}; ${RESUME}`,
-  )
+  throw new ClientError('watching the progress', `the response ended before the work finished${reached}; ${RESUME}`)
 }

@@ -38,7 +38,7 @@ export const entryText = (entry: HistoryEntry): string => {
 }
 
 export const purgedText = ({ peer, pins, error }: Purged): string =>
-  error === '' ? `${peer} | content of ${countOf(pins, 'pin')} released` : `${peer} | ERROR: ${error}`
+  error === '' ? `${peer} | content of ${countOf(pins, 'pin')} unpinned` : `${peer} | ERROR: ${error}`
 
 const minuteText = (ms: number): string => localTime(nanosOf(ms)).slice(0, -':00'.length)
 

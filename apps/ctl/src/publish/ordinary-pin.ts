@@ -42,7 +42,8 @@ async function keepPinned(job: Job, cid: CidText, name: string): Promise<void> {
     const marks = { [PinKey.published]: publishedMark(cid, job.expiresAt), ...hiddenConsent(job.allowsHidden) }
     await client.pin(cid, { ...replication, userAllocations, name, ...('cid' in content && { metadata: marks }) })
     if ('cid' in content) note(`This now has a pin of its own, which stays until you run "pin rm ${cid}".`)
-  } else if (kept === undefined) note('The link also ends when this version is released or removed.')
+  } else if (kept === undefined)
+    note('The link also ends when this version is removed, or the cluster unpins it as an old one.')
   else if (!isUnsetTime(kept.expireAt))
     note('warning: this content was pinned already, and its URL stops working when that pin expires')
 }

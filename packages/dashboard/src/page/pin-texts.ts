@@ -42,7 +42,7 @@ export const pinTexts = {
     incomplete: (n: number) => `Only the first ${pins(n)} of this CID were searched for names.`,
     failed: 'Cannot tell whether this is a version of a named pin.',
     unpin:
-      'Versions with this content are removed too. Their names and sites then refer to an earlier version, if there is one.',
+      'Only the names below lose this content. If it is their current version, they and their sites then refer to an earlier one, if there is one.',
   },
   gateway: {
     title: 'Gateway',
