@@ -26,6 +26,7 @@ const secret = directory(['a', shard(['00.ENV.local', page])])
 const saved = directory(['diary', page])
 const lines = ReadableStream.from([`${storedPinJson(pinOf(cidOf('a')))}\n`])
 const backup = leaf((await Array.fromAsync(withTrailer(lines, { cluster: null, index: 1, time: '' }))).join(''))
+const withRules = (rules: string) => directory(['_redirects', leaf(rules)], ['drafts', directory(['a.html', page])])
 const NEVER: readonly (readonly [content: CID, why: string])[] = [
   [secret, 'contains "a/.ENV.local", which may hold secrets'],
   [directory(['.git', directory(['config', page])]), 'contains ".git/",'],
@@ -34,14 +35,10 @@ const NEVER: readonly (readonly [content: CID, why: string])[] = [
   [directory(['data', backup]), "a backup of a cluster's pins"],
   [directory(['_headers', leaf('/*\n  Basic-Auth: a:b\n')]), 'without a password'],
   [Array.from({ length: 1_001 }).reduce<CID>((below) => directory(['d', below]), page), 'more than 1000 levels'],
-]
-const withRules = (rules: string) => directory(['_redirects', leaf(rules)], ['drafts', directory(['a.html', page])])
-const hiding = withRules('/drafts/* /404.html 404!')
-const NOT_AS_LINKS: readonly (readonly [content: CID, why: string])[] = [
-  [hiding, 'is meant to hide "drafts/a.html"'],
-  [withRules('/drafts/* 200! Role=editor'), 'is meant to hide "drafts/a.html"'],
+  [withRules('/drafts/* 200! Role=editor'), 'is meant to hide "drafts/a.html" with a rule that is not supported'],
   [withRules('/a /b\n'.repeat(50_000)), 'has an invalid _redirects'],
 ]
+const hiding = withRules('/drafts/* /404.html 404!')
 const redirecting = withRules('/old /drafts/a.html 301\n/gone/* /404.html 404!')
 const CONSENT = { [PinKey.publishHidden]: 'true' }
 
@@ -110,9 +107,9 @@ describe.each(Object.entries(WAYS))('by %s', (_, publish) => {
 })
 
 describe.each(Object.entries(WAYS).filter(([way]) => !way.includes('site')))('a link by %s', (_, publish) => {
-  it('is refused if _redirects is invalid, or hides files that the link would serve', async () => {
+  it('is refused if _redirects hides files that the link would serve', async () => {
     const peer = await setUp()
-    for (const [cid, why] of NOT_AS_LINKS) await expect(publish(peer, cid, {})).rejects.toThrow(why)
+    await expect(publish(peer, hiding, {})).rejects.toThrow('is meant to hide "drafts/a.html"')
     expect(await publicCids(peer)).toEqual([])
     await publish(peer, redirecting, {})
   })

@@ -44,19 +44,21 @@ const isFile = ({ isFolder, target }: ContentEntry): boolean => !isFolder && tar
 const listAll = (get: GetBlock, root: CidText) =>
   listingOf({ cid: parseCid(root), name: '', blocks: [], get }, { isRecursive: true })
 
-/** At the URL of a CID, no rule takes the place of a file, so a link would serve what a site hides. */
-async function whyNoLink(get: GetBlock, root: CidText, redirects: Uint8Array): Promise<string | undefined> {
+/** Finds the files that `_redirects` fails to hide. At the URL of a CID, no rule takes the place of a file. */
+async function whyExposed(get: GetBlock, root: CidText, redirects: Uint8Array, isLink: boolean) {
   const { site } = REDIRECTS_BYTES_MAX
   const { rules, problem } = redirects.length > site ? tooLarge(site) : parseRedirects(redirects)
   if (rules === undefined) return `has an invalid _redirects: ${problem}. Fix: correct that file, or leave it out`
-  const exposed: string[] = []
+  const [despite, hidden]: [string[], string[]] = [[], []]
   for await (const chunk of listAll(get, root)) {
     const paths = chunk.flatMap((entry) => (isFile(entry) && !RULE_FILES.includes(entry.name) ? entry.name : []))
-    const despite = filesDespite(rules, paths).map(([path]) => path)
-    for (const path of new Set([...filesHiddenBy(rules, paths), ...despite])) exposed.push(path)
+    for (const [path] of filesDespite(rules, paths)) despite.push(path)
+    for (const path of isLink ? filesHiddenBy(rules, paths) : []) hidden.push(path)
   }
-  if (exposed.length === 0) return undefined
-  return `has a _redirects that is meant to hide ${listed(exposed)}, but the URL of a CID serves every file. Fix: publish a site, or leave out those files`
+  if (despite.length > 0)
+    return `has a _redirects that is meant to hide ${listed(despite)} with a rule that is not supported. Fix: leave out those files`
+  if (hidden.length === 0) return undefined
+  return `has a _redirects that is meant to hide ${listed(hidden)}, but the URL of a CID serves every file. Fix: publish a site, or leave out those files`
 }
 
 /** Adds a path, unless the directory that was added last contains it. */
@@ -104,6 +106,6 @@ export async function scan(get: GetBlock, root: CidText, isLink: boolean): Promi
       refusal:
         'has Basic-Auth in _headers, but the gateway would serve it without a password. Fix: remove that line, and the private files',
     }
-  const refusal = isLink && redirects ? await whyNoLink(get, root, await readRules(get, redirects)) : undefined
+  const refusal = redirects && (await whyExposed(get, root, await readRules(get, redirects), isLink))
   return { refusal, hidden: hidden.length > 0 ? listed(hidden) : undefined }
 }
