@@ -59,7 +59,7 @@ export async function checkDisks(machines: Machines, pinset: readonly PinLine[],
   }
   // A small leak hides within the bound above. Either a collection finds it, or it survives even a forced one.
   const { stderr } = await machines.tryCtl(machines.steady, ['ipfs', 'gc'])
-  if (stderr.match(/: freed 0 B/g)?.length !== machines.members.length)
+  if (stderr.match(/: freed 0 B \(0 blocks\)/g)?.length !== machines.members.length)
     throw new Error(`disk leak: the automatic collections have left garbage: ${stderr}`)
   await machines.ctl(machines.steady, 'ipfs', 'gc', '--force')
   for (const peer of machines.members) {

@@ -23,5 +23,5 @@ it('new embedded peers keep a removal on a full disk, and free it by themselves 
   await peer.ready()
   await addAndRemove(second)
   await within(20_000, [peer], async () => expect(peer.log).toContain('whose grace period has ended'))
-  expect((await peer.ctl('ipfs', 'gc')).stderr).toContain('freed 0 B')
+  expect((await peer.ctl('ipfs', 'gc')).stderr).toContain('freed 0 B (0 blocks)')
 })
