@@ -200,9 +200,10 @@ describe("the dashboard's cluster views", NEEDS_CHROMIUM, () => {
     })
   })
 
-  it('shows events and recent changes on the first screen, before the charts', async () => {
-    expect((await headings()).slice(0, 4)).toEqual(['Peers', 'Peer events', 'Recent changes', 'Free space over time'])
-    expect((await page.getByRole('heading', { name: 'Recent changes' }).boundingBox())?.y).toBeLessThan(800)
+  it('shows the failure tolerance and the peers on the first screen, and events before the charts', async () => {
+    const first = ['Failure tolerance', 'Peers', 'Peer events', 'Recent changes', 'Free space over time']
+    expect((await headings()).slice(0, first.length)).toEqual(first)
+    expect((await page.getByRole('heading', { name: 'Peers', exact: true }).boundingBox())?.y).toBeLessThan(800)
   })
 
   it('keeps 100 peers readable, with chart values by pointer and keyboard, also on a phone', async () => {

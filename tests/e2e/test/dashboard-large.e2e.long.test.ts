@@ -131,7 +131,7 @@ describe(`the dashboard of ${PEERS} real peers`, { ...NEEDS_CHROMIUM, timeout: 3
     await press('Cancel')
     await collecting(0)
     await collectGarbage()
-    await see(new RegExp(`Removed \\d+ blocks? on ${PEERS} peers`))
+    await see(new RegExp(`Removed \\d+ blocks?.* on ${PEERS} peers`))
     expect(holderKubo.repo.missing(cidOf(CONTENT))).toBeUndefined()
   })
 
