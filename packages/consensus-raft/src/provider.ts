@@ -83,6 +83,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
     )
     this.#lastIndexes = new LastIndexes(self, raftTransport)
     const logStatuses = new LogStatuses({
+      self,
       remote,
       clock,
       requestLogStatus: async (peer, own, call) => {

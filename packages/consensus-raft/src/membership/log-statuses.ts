@@ -14,6 +14,7 @@ const STATUSES_MAX = 1_000
 const RPC_TIMEOUT_MS = 5_000
 
 export interface LogStatusesDeps {
+  readonly self: PeerId
   readonly requestLogStatus: RequestLogStatus
   readonly remote: Pick<RaftRemote, 'id'>
   readonly clock: Clock
@@ -126,7 +127,7 @@ export class LogStatuses {
 
   #record(from: PeerId, status: LogStatus): void {
     if (!this.#isDecided && (this.received.has(from) || this.received.size < STATUSES_MAX))
-      this.received.set(from, newerLogStatus(this.received.get(from), status))
+      this.received.set(from, newerLogStatus(this.#deps.self, this.received.get(from), status))
     for (const listener of this.#listeners) listener(from, status)
   }
 }

@@ -23,7 +23,10 @@ export interface PollDeps {
   readonly signal: AbortSignal
 }
 
-/** Polls other peers for their log status until `decide` returns a final decision. Rejects if the signal aborts. */
+/**
+ * Polls other peers for their log status until `decide` returns a final decision. That includes the peers that have
+ * replied, since they may elect a leader while the missing ones stay down. Rejects if the signal aborts.
+ */
 export async function pollUntilDecided(
   { logStatuses, network, clock, signal }: PollDeps,
   decide: () => StartStep,
@@ -50,7 +53,8 @@ export async function pollUntilDecided(
       decided.resolve(step)
       return
     }
-    for (const peer of step.whom) if (!throttled.has(peer) && network.connections.isConnected(peer)) void ask(peer)
+    const peers = new Set([...step.whom, ...logStatuses.received.keys()])
+    for (const peer of peers) if (!throttled.has(peer) && network.connections.isConnected(peer)) void ask(peer)
   }
   const repeat = () => {
     check()

@@ -7,6 +7,7 @@ const status: LogStatus = { log: 'none', group: undefined, members: [], isNew: f
 
 it('stores the statuses of other peers only until it is decided how this peer starts', () => {
   const logStatuses = new LogStatuses({
+    self: 'x',
     clock: new VirtualClock(),
     requestLogStatus: async () => status,
     remote: { id: () => Promise.reject(new Error('not asked')) },

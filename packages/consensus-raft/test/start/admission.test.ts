@@ -43,7 +43,7 @@ function setUp({ members, supportsLogStatus, leader }: Cluster, isToldToJoin = t
     if (!supportsLogStatus) throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Consensus.Standing' })
     return status()
   }
-  const logStatuses = new LogStatuses({ clock: new VirtualClock(), requestLogStatus, remote })
+  const logStatuses = new LogStatuses({ self: 'x', clock: new VirtualClock(), requestLogStatus, remote })
   logStatuses.setOwn(() => ({ ...status(), log: 'lost' }))
   const network = { book: { addressesOf: () => [] } }
   const clock = new VirtualClock()

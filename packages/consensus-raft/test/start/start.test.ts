@@ -24,6 +24,20 @@ it('of two peers that join at once, one knows the address of the other without h
   expect(b.learned.has(addressOf(C)) || c.learned.has(addressOf(B))).toBe(true)
 })
 
+it('an initial peer that waits for a peer which stays down starts once the others have a leader', async () => {
+  const GONE = '12D3KooWFjHyoJwExwWbdcrenpFxmqxurWAvWdKMQ5nwFTnzmg2m'
+  const world = new Machines()
+  onTestFinished(() => world.stop())
+  const [a, b, c] = [world.add(A), world.add(B), world.add(C)]
+  a.peerstore = [GONE]
+  for (const machine of [a, b, c]) machine.start({ initPeerset: PEERS })
+  expect(await world.until(() => b.isReady && c.isReady)).toBe(true)
+  await b.pin('acknowledged')
+  expect(await world.until(() => a.isReady, 5_000), a.logged).toBe(true)
+  expect(await a.pinsAmong(['acknowledged'])).toEqual(['acknowledged'])
+  expect(a.logged).not.toContain('initializing raft cluster')
+})
+
 describe('a founder on a new volume', () => {
   async function afterLoss() {
     const world = new Machines()

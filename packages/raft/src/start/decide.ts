@@ -43,7 +43,10 @@ export type StartStep =
    * voters.
    */
   | { readonly type: 'refuse'; readonly by: NodeId }
-  /** Wait for replies from these servers. */
+  /**
+   * Wait for replies from these servers. Keep asking those that have replied too: these may never reply, and the others
+   * may elect a leader meanwhile.
+   */
   | { readonly type: 'ask'; readonly whom: readonly NodeId[] }
 
 type Reply = LogStatus & { readonly id: NodeId }

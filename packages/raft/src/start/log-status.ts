@@ -28,9 +28,10 @@ export interface LogStatus {
  * Chooses between two log statuses received from the same remote server. This is used while the local server has no
  * log. Normally the later status wins. But if the remote server first reported no log and has bootstrapped since, its
  * earlier status is kept. The local process was already running when the remote log was created, so the local server
- * cannot have lost any entries of that log.
+ * cannot have lost any entries of that log. That exception ends once a group that lists `self` has had a leader, which
+ * can admit the local server even if it may not bootstrap.
  */
-export const newerLogStatus = (before: LogStatus | undefined, now: LogStatus): LogStatus =>
-  before?.log === 'none' && now.isNew ? before : now
+export const newerLogStatus = (self: NodeId, before: LogStatus | undefined, now: LogStatus): LogStatus =>
+  before?.log === 'none' && now.isNew && !(now.log === 'member' && lists(now, self)) ? before : now
 
 export const lists = ({ members }: LogStatus, server: NodeId): boolean => members.some(({ id }) => id === server)

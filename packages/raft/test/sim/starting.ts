@@ -9,6 +9,8 @@ import { tick } from './time.ts'
 
 /** Probability per tick that a waiting process queries another server. */
 const askRate = 0.5
+/** Ticks before a waiting process also queries the servers that have replied. */
+const requeryTicks = 200
 /** Ticks before a process that refused to start is restarted. */
 const retryTicks = 20
 
@@ -66,9 +68,11 @@ export class Starting {
     } as const
     const step = this.#sabotage.bootstrapAgain ? ({ type: 'found' } as const) : decideStart(input)
     switch (step.type) {
-      case 'ask':
-        for (const id of step.whom) if (this.#random.chance(askRate)) this.#ask(node, id)
+      case 'ask': {
+        const again = this.#world.now - startup.startedAt >= requeryTicks * tick ? startup.heard.keys() : []
+        for (const id of new Set([...step.whom, ...again])) if (this.#random.chance(askRate)) this.#ask(node, id)
         return
+      }
       case 'refuse':
         this.#world.note(node, () => `is refused by ${step.by}`)
         this.#world.crash(node, retryTicks)
@@ -99,7 +103,7 @@ export class Starting {
       const run = () => {
         const startup = this.#startups.get(to)
         if (startup?.incarnation !== incarnation || !(to.isUp || to.isAsking)) return
-        startup.heard.set(from.id, newerLogStatus(startup.heard.get(from.id), reply))
+        startup.heard.set(from.id, newerLogStatus(to.id, startup.heard.get(from.id), reply))
         onArrival()
       }
       this.#world.plan(delay, { node: undefined, incarnation: undefined, run })

@@ -97,7 +97,7 @@ describe('a server without a log', () => {
     expect(decide('abc', { b: reply('founding', 'abc') }, input)).toEqual({ type: 'ask', whom: ['c'] })
     // Here `a` first sees `b` without a log, and later sees that `b` has bootstrapped. That log was therefore created
     // while `a` was running, so `a` cannot have lost any of its entries in an earlier crash.
-    const heard = newerLogStatus(none, reply('founding', 'abc', { isNew: true }))
+    const heard = newerLogStatus('a', none, reply('founding', 'abc', { isNew: true }))
     expect(decide('abc', { b: heard }, input)).toMatchObject({ type: 'found' })
   })
 
@@ -111,12 +111,19 @@ describe('a server without a log', () => {
 })
 
 test('a server still counts as having no log after it bootstraps, but not after it receives an older log', () => {
-  const founded = reply('member', 'abc', { isNew: true })
-  expect(newerLogStatus(none, founded)).toBe(none)
-  expect(newerLogStatus(undefined, founded)).toBe(founded)
+  const founded = reply('founding', 'abc', { isNew: true })
+  expect(newerLogStatus('a', none, founded)).toBe(none)
+  expect(newerLogStatus('a', undefined, founded)).toBe(founded)
   const older = reply('member', 'abc')
-  expect(newerLogStatus(none, older)).toBe(older)
-  expect(newerLogStatus(none, reply('lost', 'abc'))).toMatchObject({ log: 'lost' })
+  expect(newerLogStatus('a', none, older)).toBe(older)
+  expect(newerLogStatus('a', none, reply('lost', 'abc'))).toMatchObject({ log: 'lost' })
+})
+
+test('a server that has bootstrapped counts as having a log once it has had a leader, if its group lists this server', () => {
+  const input = { known: ['d'] }
+  const heard = (members: string) => newerLogStatus('a', none, reply('member', members, { isNew: true }))
+  expect(decide('abc', { b: heard('abc'), c: none }, input)).toEqual({ type: 'return', through: ['b'] })
+  expect(heard('b')).toBe(none)
 })
 
 describe('a group without a leader', () => {

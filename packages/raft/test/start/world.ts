@@ -63,8 +63,8 @@ export class World {
     const [asking, answering] = [this.#startups.get(from), this.#startups.get(to)]
     if (from === to || asking === undefined || answering === undefined) return
     const [question, answer] = [this.#replicationStatusOf(from), this.#replicationStatusOf(to)]
-    answering.heard.set(from, newerLogStatus(answering.heard.get(from), question))
-    asking.heard.set(to, newerLogStatus(asking.heard.get(to), answer))
+    answering.heard.set(from, newerLogStatus(to, answering.heard.get(from), question))
+    asking.heard.set(to, newerLogStatus(from, asking.heard.get(to), answer))
     this.#decide(to)
     this.#decide(from)
   }
