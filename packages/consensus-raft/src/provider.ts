@@ -22,6 +22,7 @@ import {
   type RaftSessionSettings,
 } from './session/session.ts'
 import { isVoterRequest, type VoterPolicy, type VoterPolicyPorts } from './session/voter-policy.ts'
+import { AddressGate } from './start/address-gate.ts'
 import { becomeReady } from './start/become-ready.ts'
 import { credentialsGuard } from './start/credentials-guard.ts'
 import type { EntryOptions, StartDeps } from './start/deps.ts'
@@ -62,6 +63,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
   readonly #lastIndexes: LastIndexes
   #entry: Entry | undefined
   #policy: VoterPolicy | undefined
+  #addressGate: AddressGate | undefined
   #clusterId: string | undefined
   #leftOut: readonly PeerId[] = []
   #savingClusterId = Promise.resolve()
@@ -112,7 +114,10 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
   handshake(from: PeerId, message: string): string {
     if (isVoterRequest(message)) {
       if (this.#policy === undefined) throw new ClusterError('STARTING', {})
-      return this.#policy.answer(from, message)
+      // This rejects any sender but the leader.
+      const answer = this.#policy.answer(from, message)
+      this.#addressGate?.assertOpen(from)
+      return answer
     }
     return encodeLogStatus(this.#deps.logStatuses.handleRequest(from, decodeLogStatus(message)))
   }
@@ -157,6 +162,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
     const raft = { ...settings.raft, ...(this.#clusterId !== undefined && { group: this.#clusterId }) }
     const session = await openRaftSession(deps, { ...settings, raft }, hooks, entry.bootstrap)
     this.#policy = session.policy
+    this.#addressGate = new AddressGate(this.#deps, session.membership)
     this.#requireCredentials = credentialsGuard(session, hooks, options.remote)
     entry.announce?.()
     this.#follow(session, entry)
@@ -165,6 +171,7 @@ export class RaftProvider implements ConsensusProvider<RaftSession> {
 
   async stop(): Promise<void> {
     this.#lastIndexes.end()
+    await this.#addressGate?.stop()
     await this.#log.release()
     await this.#options.raftTransport.stop()
     await this.#savingClusterId

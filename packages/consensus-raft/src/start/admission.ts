@@ -68,9 +68,10 @@ export class Admission {
 
   /**
    * Asks the cluster to add this peer, and resolves once it has been added. Resolves without asking if the leader is
-   * going to readmit this peer anyway. Throws JOIN_REFUSED.
+   * going to readmit this peer anyway. `listed` returns the peerset in the local log, if that includes this peer. Throws
+   * JOIN_REFUSED.
    */
-  async ask(signal: AbortSignal): Promise<void> {
+  async ask(signal: AbortSignal, listed?: () => readonly PeerId[]): Promise<void> {
     const { self, logStatuses, logger } = this.#deps
     const { peer, info } = this.target
     // Request the current peerset from the member through which this peer joins. If the request fails, use the peerset
@@ -82,7 +83,7 @@ export class Admission {
     const isListed = reply?.status.members.some(({ id }) => id === self) ?? info.clusterPeers.includes(self)
     if (!isListed) this.#acceptsLegacyLeaders = true
     if (isListed && reply?.supportsLogStatus === false) await this.#rejoin(peer, signal)
-    else if (this.#isToldToJoin) await askToJoin(this.#deps, this.target, signal)
+    else if (this.#isToldToJoin) await askToJoin(this.#deps, this.target, signal, listed)
     this.#isJoining = false
   }
 

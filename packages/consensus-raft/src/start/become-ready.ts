@@ -1,4 +1,5 @@
 import { ClusterError, errorText, type PeerId } from '@cluster/interface'
+import { failureTolerance } from '@cluster/raft'
 import type { Mismatch } from '../membership/verdict.ts'
 import type { Membership } from '../session/membership.ts'
 import { ownViewOf, type RaftSession } from '../session/session.ts'
@@ -22,19 +23,26 @@ export async function becomeReady(deps: StartDeps, session: RaftSession, entry: 
     members: () => membership.peers(),
     missing: () => membership.missing(),
     lastFailure: (id) => network.connections.lastFailure(id),
+    // A first start has its own advice, and nothing to recover.
+    lacksQuorum: () => !entry.isFirstStart && membership.leader() === undefined && !hasConnectedQuorum(membership),
   })
   try {
     const ready = () => membership.whenReady({ signal, onWaiting: report.onWaiting })
     if (entry.admission === undefined) await startAsMember(deps, session, entry, { ready: ready(), report })
     else {
       report.onWaiting({ for: 'membership' })
-      await entry.admission.ask(signal)
+      await entry.admission.ask(signal, () => (membership.isMember(deps.self) ? membership.peers() : []))
       await learnAddresses(deps, entry.admission.target.peer, signal)
       await startAsJoiner(deps, membership, entry.admission, ready())
     }
   } finally {
     report.end()
   }
+}
+
+function hasConnectedQuorum(membership: Membership): boolean {
+  const [voters, missing] = [membership.voters(), membership.missing()]
+  return failureTolerance(voters.length, voters.filter((id) => !missing.includes(id)).length) >= 0
 }
 
 /**

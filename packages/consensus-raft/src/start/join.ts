@@ -163,21 +163,20 @@ function causeOf(err: unknown, address: MultiaddrText): string {
 /**
  * Asks the members of the cluster in turn to add this peer, until one call succeeds. Calls may fail while there is no
  * quorum or another membership change is in progress. This keeps asking even if the local log already lists this peer,
- * because that log entry may stem from an earlier membership. Throws JOIN_REFUSED.
+ * because that log entry may stem from an earlier membership. `listed` returns the members of such a log, who are asked
+ * too: the member that added this peer may have died before it replied. Throws JOIN_REFUSED.
  */
 export async function askToJoin(
   { self, network, remote, clock, logger }: AskDeps,
   target: Target,
   signal: AbortSignal,
+  listed: () => readonly PeerId[] = () => [],
 ): Promise<void> {
-  const others = target.info.clusterPeers.filter((peer) => peer !== self && peer !== target.peer)
-  const candidates = [
-    { peer: target.peer, address: target.address },
-    ...others.map((peer) => ({ peer, address: network.book.addressesOf(peer)[0] ?? `/p2p/${peer}` })),
-  ]
   const logged = new Set<string>()
   for (let attempt = 0; ; attempt++) {
-    const { peer, address } = candidates[attempt % candidates.length] ?? target
+    const candidates = [...new Set([target.peer, ...target.info.clusterPeers, ...listed()])].filter((id) => id !== self)
+    const peer = candidates[attempt % candidates.length] ?? target.peer
+    const address = peer === target.peer ? target.address : (network.book.addressesOf(peer)[0] ?? `/p2p/${peer}`)
     try {
       logger.info(`Bootstrapping to ${address}`)
       await within(clock, RPC_TIMEOUT_MS, { signal }, (call) => remote.peerAdd(peer, self, call))

@@ -5,6 +5,12 @@ import type { Waiting } from '../session/membership.ts'
 /** Initial interval for repeating the same log line. It doubles each time, since startup can wait for days. */
 const REPEAT_MS = 5_000
 const REPEAT_MAX_MS = 10 * 60_000
+/** Peers that start together lack a quorum for a moment, and need no advice. */
+const ADVICE_AFTER_MS = 30_000
+
+const NO_ADDRESS_ADVICE = 'If one of them is running, restart this peer with --bootstrap and its address'
+const LOST_ADVICE =
+  'If they are permanently lost, `state recover` makes a cluster of the rest: follow docs/operations/majority-lost.md'
 
 /** What startup is waiting for. A peer without a log waits for the log status of other peers. */
 export type StartWaiting = Waiting | LogStatusWaiting
@@ -28,6 +34,8 @@ export interface WaitingReportDeps {
   members: () => readonly PeerId[]
   missing: () => readonly PeerId[]
   lastFailure: (peer: PeerId) => readonly DialAttempt[] | undefined
+  /** Whether there is no leader, and too few voters are connected to elect one. */
+  lacksQuorum?: () => boolean
 }
 
 /**
@@ -36,6 +44,7 @@ export interface WaitingReportDeps {
  */
 export class WaitingReport {
   readonly #deps: WaitingReportDeps
+  readonly #startedMs: number
   #waiting: StartWaiting | undefined
   #timer: Timer | undefined
   #last = ''
@@ -45,6 +54,7 @@ export class WaitingReport {
 
   constructor(deps: WaitingReportDeps) {
     this.#deps = deps
+    this.#startedMs = deps.clock.monotonic()
     this.#schedule()
   }
 
@@ -66,7 +76,7 @@ export class WaitingReport {
 
   #log(): void {
     if (this.#waiting === undefined) return
-    const text = this.#text(this.#waiting)
+    const text = this.#adviceText() ?? this.#text(this.#waiting)
     const { clock, logger } = this.#deps
     const now = clock.monotonic()
     const hasChanged = text !== this.#last
@@ -75,6 +85,20 @@ export class WaitingReport {
     this.#repeatAt = now + this.#repeatMs
     this.#last = text
     logger.info(text)
+  }
+
+  /** A lost quorum holds up every step of the start, including the admission. */
+  #adviceText(): string | undefined {
+    const { clock, missing, lastFailure, lacksQuorum } = this.#deps
+    if (clock.monotonic() - this.#startedMs < ADVICE_AFTER_MS || missing().length === 0 || !lacksQuorum?.())
+      return undefined
+    const lacksAddress = missing().some((peer) => lastFailure(peer)?.length === 0)
+    return [
+      this.#leaderText(),
+      'Start the missing peers',
+      ...(lacksAddress ? [NO_ADDRESS_ADVICE] : []),
+      LOST_ADVICE,
+    ].join('. ')
   }
 
   #text(waiting: StartWaiting): string {

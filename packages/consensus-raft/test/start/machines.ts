@@ -33,6 +33,8 @@ export class Machines {
   seed = 1
   /** Two peers that cannot dial each other. */
   brokenLink: readonly PeerId[] = []
+  /** Whether a peer can dial only those that it has met, or whose address it was told. */
+  needsAddresses = false
   readonly #links = new Set<string>()
 
   add(id: PeerId, folder = new MemoryFolder()): Machine {
@@ -48,6 +50,9 @@ export class Machines {
     const [caller, callee] = [this.all.get(from), this.all.get(to)]
     if (from === to || !caller?.isUp || !callee?.isUp || this.isLinked(from, to)) return
     if (this.brokenLink.includes(from) && this.brokenLink.includes(to)) return
+    if (!caller.knows(to)) return
+    caller.learn([addressOf(to)])
+    callee.learn([addressOf(from)])
     this.#links.add(`${from} ${to}`).add(`${to} ${from}`)
     this.#applyLinks()
     for (const listener of [...caller.onConnect]) listener(to)
@@ -97,8 +102,12 @@ export class Machine {
   readonly id: PeerId
   readonly folder: MemoryFolder
   peerstore: readonly PeerId[] = []
-  /** The addresses that this peer was told. */
-  readonly learned = new Set<string>()
+  /** The addresses that this process has. */
+  learned = new Set<string>()
+  /** The addresses in the peerstore file. Like `AddressBook`, it keeps only those of the members. */
+  stored: readonly string[] = []
+  /** Wraps this peer's requests to be added, to delay them or lose their replies. */
+  aroundPeerAdd = (call: () => Promise<void>): Promise<void> => call()
   isUp = false
   /** The error that ended the last run. */
   error: unknown
@@ -141,6 +150,22 @@ export class Machine {
     return this.#running
   }
 
+  /** Stops without a word to the others. */
+  kill(): Promise<void> {
+    this.isUp = false
+    this.#world.disconnect(this.id)
+    return this.#world.outcome(this.stop())
+  }
+
+  knows(peer: PeerId): boolean {
+    return !this.#world.needsAddresses || this.learned.has(addressOf(peer))
+  }
+
+  learn(addresses: readonly string[]): void {
+    for (const address of addresses) this.learned.add(address)
+    this.stored = [...this.learned].filter((address) => this.peerstore.map(addressOf).includes(address))
+  }
+
   async pin(name: string): Promise<void> {
     await this.#world.outcome(this.#serving().logPin(pinOf(cidOf(name), { name })))
   }
@@ -155,6 +180,7 @@ export class Machine {
     const world = this.#world
     const { id: self, folder, logger } = this
     const { clock } = world
+    this.learned = new Set(this.stored)
     const provider = new RaftProvider({
       self,
       folder,
@@ -206,13 +232,15 @@ export class Machine {
     const world = this.#world
     const setMembers = async (members: readonly PeerId[]) => {
       this.peerstore = members.filter((peer) => peer !== this.id)
+      this.learn([])
     }
     const learn = async (addresses: readonly string[]) => {
-      for (const address of addresses) this.learned.add(address)
+      this.learn(addresses)
+      if (world.needsAddresses) for (const peer of this.#kept) world.dial(this.id, peer)
     }
     return {
       knownPeers: this.peerstore,
-      book: { addressesOf: (peer) => [addressOf(peer)], learn, forget: nothing, setMembers },
+      book: { addressesOf: (peer) => (this.knows(peer) ? [addressOf(peer)] : []), learn, forget: nothing, setMembers },
       connections: {
         keep: (peers) => {
           this.#kept = peers
@@ -249,11 +277,13 @@ export class Machine {
     const leader = async (peer: PeerId) => (await at(peer)).consensus.asLeader
     return {
       id: async (peer) => {
-        const members = (await at(peer)).membership.peers()
-        return { ...infoOf(peer, members), clusterPeersAddresses: members.map(addressOf) }
+        const callee = await this.#reach(peer)
+        const members = callee.#serving().membership.peers()
+        const clusterPeersAddresses = members.filter((id) => callee.knows(id)).map(addressOf)
+        return { ...infoOf(peer, members), clusterPeersAddresses }
       },
       clusterId: async (peer) => (await at(peer)).status().cluster,
-      peerAdd: async (peer, added, call) => (await at(peer)).consensus.addPeer(added, call),
+      peerAdd: (peer, added, call) => this.aroundPeerAdd(async () => (await at(peer)).consensus.addPeer(added, call)),
       comparePinset: async (peer, ours) =>
         (await (await at(peer)).service?.comparePinset?.(ours, { from: this.id })) ?? { index: 0, digest: '' },
       logPin: async (peer, pin, call) => (await leader(peer)).logPin(pin, call),
