@@ -60,7 +60,7 @@ describe('add -r', () => {
   })
 })
 
-it('add sends a block that the cluster has lost after claiming it, and prints each entry once', async () => {
+it.each([-1, 0])('add sends a block that the cluster has lost, and prints each entry once (%i)', async (early) => {
   const { api, root, add } = await setUp('a')
   writeFileSync(join(root, 'b'), Buffer.alloc(2 << 20))
   const sent: string[][] = []
@@ -74,10 +74,11 @@ it('add sends a block that the cluster has lost after claiming it, and prints ea
       const all = await Array.fromAsync(parts)
       const outputs = all.flatMap((part) => (part.type === 'output' ? [part.output] : []))
       sent.push(all.flatMap((part) => (part.type === 'block' ? [part.cid] : [])))
-      yield* outputs.slice(0, -1)
+      // An error before the first line has a response of its own.
+      yield* outputs.slice(0, early)
       if (!sent.flat().includes(lost ?? ''))
-        throw new ClusterError('BAD_REQUEST', { why: `the upload is incomplete: it lacks block ${lost}` })
-      yield* outputs.slice(-1)
+        throw new ClusterError('BAD_REQUEST', { why: 'any text', missingBlock: lost })
+      yield* outputs.slice(early)
     },
   })
   const { code, stdout, stderr } = await add('-q')

@@ -42,7 +42,7 @@ afterEach(() => {
   rmSync(home, { recursive: true })
 })
 
-const lacks = (cid: string) => new RestError(400, `the upload is incomplete: it lacks block ${cid}`, 'BAD_REQUEST')
+const lacks = (cid: string) => new RestError(400, 'any text', 'BAD_REQUEST', { missingBlock: cid })
 
 interface Night extends Partial<Pick<Backup, 'options' | 'rereads' | 'host' | 'upload'>> {
   /** Runs once, when the first file has been opened. */

@@ -82,7 +82,7 @@ export const ERROR_DATA = {
   UNAUTHORIZED: none,
   FOREIGN_PAGE: z.object({ origin: z.string(), allow: z.string() }),
   ACCESS_DENIED: z.object({ why: z.string() }),
-  BAD_REQUEST: z.object({ why: z.string() }),
+  BAD_REQUEST: z.object({ why: z.string(), missingBlock: z.string().optional() }),
   PEER_UNREACHABLE: z.object({
     peer: z.string(),
     attempts: z.array(z.object({ address: z.string(), error: z.string() })),
@@ -130,7 +130,7 @@ export const ERROR_DATA = {
   CONTENT_DAMAGED: z.object({ cid: z.string(), blocks: z.number(), why: z.string() }),
   PATH_NOT_FOUND: z.object({ path: z.string() }),
   CONTENT_NOT_FOUND: z.object({ cid: z.string(), isPublishedOnly: z.boolean().optional() }),
-  CONTENT_UNAVAILABLE: z.object({ cid: z.string(), why: z.string() }),
+  CONTENT_UNAVAILABLE: z.object({ cid: z.string(), why: z.string(), missingBlock: z.string().optional() }),
   CONTENT_BLOCKED: z.object({ path: z.string() }),
   SITE_NOT_FOUND: z.object({ host: z.string() }),
   HOST_REFUSED: z.object({ host: z.string(), why: z.string() }),

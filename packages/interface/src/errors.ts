@@ -641,6 +641,10 @@ export const isClusterError = <C extends ErrorCode = ErrorCode>(err: unknown, co
   'code' in err &&
   (code === undefined ? Object.hasOwn(ERRORS, String(err.code)) : err.code === code)
 
+/** The block that an upload has left out and the cluster could not supply, if that is the cause of an error. */
+export const missingBlockOf = (err: unknown): string | undefined =>
+  isClusterError(err, 'BAD_REQUEST') || isClusterError(err, 'CONTENT_UNAVAILABLE') ? err.data.missingBlock : undefined
+
 /** The message of any thrown value. Never empty for an `Error`. */
 export const errorText = (err: unknown): string => {
   if (err instanceof Error && err.message !== '') return err.message

@@ -175,6 +175,7 @@ export {
   isClusterError,
   isErrorCode,
   isOneOf,
+  missingBlockOf,
 } from './errors.ts'
 export { escapeControls, escapeForTerminal } from './escape-controls.ts'
 export { FACTORS_SYNTAX, type Factors, FEWER_COPIES, formatFactors, parseFactors } from './factors.ts'

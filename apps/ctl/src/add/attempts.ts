@@ -1,12 +1,8 @@
 /** Repeats an upload that has left out a block which the cluster then lacked (docs/internals/save.md). */
 
-import type { ErrorCode } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 
 const ATTEMPTS_MAX = 4
-const CODES: readonly (ErrorCode | undefined)[] = ['BAD_REQUEST', 'CONTENT_UNAVAILABLE']
-/** The error has no code of its own. */
-const LACKS_BLOCK = / is incomplete: it lacks block (\w+)/
 
 export interface Attempts {
   onWarning(text: string): void
@@ -23,7 +19,7 @@ export async function withResends<T>(attempts: Attempts, upload: () => Promise<T
       return await upload()
     } catch (err) {
       if (attempt === ATTEMPTS_MAX) throw err
-      const cid = err instanceof RestError && CODES.includes(err.code) ? LACKS_BLOCK.exec(err.message)?.[1] : undefined
+      const cid = err instanceof RestError ? err.missingBlock : undefined
       // A block that is lacking again is not in the input either, as with an incomplete CAR file.
       if (cid !== undefined && !lacked.has(cid) && attempts.prepareResend()) {
         lacked.add(cid)

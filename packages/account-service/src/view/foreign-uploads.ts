@@ -117,5 +117,6 @@ export async function assertMayLeaveOut(asker: Asker, root: CidText, options: Ab
   asker.deps.mustSendAll.add(asker.name)
   throw new ClusterError('BAD_REQUEST', {
     why: `the upload is incomplete: it lacks block ${root} or one below it, and only another owner has this content. Fix: repeat the upload with all of the content`,
+    missingBlock: root,
   })
 }

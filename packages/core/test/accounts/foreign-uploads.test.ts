@@ -11,7 +11,11 @@ import { ALL, account, cidsOf, flat, once } from './support.ts'
 
 const BACKUP = { name: 'papers', keep: 3, metadata: { 'pin-saved-from': 'laptop:/papers' } }
 const DENIED = { code: 'ACCESS_DENIED' }
-const INCOMPLETE = { code: 'BAD_REQUEST', message: expect.stringContaining('is incomplete: it lacks block') }
+const INCOMPLETE = {
+  code: 'BAD_REQUEST',
+  message: expect.stringContaining('is incomplete: it lacks block'),
+  data: { missingBlock: expect.any(String) },
+}
 
 const addPapers = async (api: Operations, options: Partial<AddOptions> = {}): Promise<string> => {
   const sources = upload(file('papers/lease', 'the lease'), file('papers/will', 'the will'))

@@ -195,7 +195,7 @@ export class Exchange {
       for await (const batch of jsonLines(response.body, parseJson))
         for (const json of batch) {
           const error = decodeInBandError(json)
-          if (error !== undefined) throw new RestError(error.status, error.message, error.code)
+          if (error !== undefined) throw new RestError(error.status, error.message, error.code, error)
           // With `stream-channels=false`, an upload sends all its items as one list, which Go writes as `null` if empty.
           if (ROUTES[name].answer.kind === 'add' && (json === null || Array.isArray(json)))
             yield* withToJson(asList(json).map(codec.decode))

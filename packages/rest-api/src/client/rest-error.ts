@@ -7,11 +7,19 @@ export class RestError extends Error {
   readonly status: number
   /** The error code from `@cluster/interface`, if the server sent one. Match on this, never on the message. */
   readonly code: ErrorCode | undefined
+  /** A block that an upload has left out, and that the cluster could not supply. Another attempt can send it. */
+  readonly missingBlock: string | undefined
 
-  constructor(status: number, message: string, code?: ErrorCode, options?: ErrorOptions) {
+  constructor(
+    status: number,
+    message: string,
+    code?: ErrorCode,
+    options?: ErrorOptions & { readonly missingBlock?: string | undefined },
+  ) {
     super(message, options)
     this.status = status
     this.code = code
+    this.missingBlock = options?.missingBlock
   }
 }
 
@@ -46,22 +54,20 @@ const CODE_OF_STATUS: Readonly<Record<number, ErrorCode>> = {
 }
 const NOT_PINNED = 'pin is not part of the pinset'
 
-const messageOf = (body: string): string => {
+/** Undefined unless the body is a JSON object with a text under that key. */
+const textIn = (body: string, key: string): string | undefined => {
   try {
-    const json: unknown = JSON.parse(body)
-    if (typeof json === 'object' && json !== null && 'message' in json && typeof json.message === 'string') {
-      return json.message
-    }
+    const value: unknown = JSON.parse(body)?.[key]
+    return typeof value === 'string' ? value : undefined
   } catch {
-    // If the body is not JSON, the body itself is the message.
+    return undefined
   }
-  return body.trim()
 }
 
 /** Builds the error for a response with status 400 or above. */
 export const responseError = (status: number, body: string, code: string | undefined): RestError => {
-  const message = messageOf(body) || `HTTP status ${status}`
+  const message = (textIn(body, 'message') ?? body.trim()) || `HTTP status ${status}`
   // The error code comes from a response header. A newer peer may send a code that this client does not know.
   const known = (code as ErrorCode | undefined) ?? (message === NOT_PINNED ? 'PIN_NOT_FOUND' : CODE_OF_STATUS[status])
-  return new RestError(status, message, known)
+  return new RestError(status, message, known, { missingBlock: textIn(body, 'missing_block') })
 }

@@ -16,12 +16,19 @@ export interface InBandError {
   readonly message: string
   /** The error code. A newer peer may send one that this client does not know. */
   readonly code: ErrorCode | undefined
+  readonly missingBlock?: string | undefined
 }
+
+export const MISSING_BLOCK = s.optional(
+  s.string,
+  'a block that an upload has left out, and that the cluster could not supply',
+)
 
 const error = s.object<InBandError>({
   status: s.keyed('code', s.count),
   message: s.string,
   code: s.keyed('error', s.nullable(s.nonEmpty<ErrorCode>(s.string))),
+  missingBlock: MISSING_BLOCK,
 })
 export const inBandError = s.named('StreamError', () => s.wrapped('stream_error', error))
 

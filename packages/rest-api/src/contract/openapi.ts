@@ -16,7 +16,7 @@ import { AGE_HEADERS } from './age-headers.ts'
 import { ZOD } from './body-zod.ts'
 import { BULK_LINE } from './bulk-json.ts'
 import { UPLOAD_TYPE } from './content-types.ts'
-import { inBandError, NDJSON } from './in-band-error.ts'
+import { inBandError, MISSING_BLOCK, NDJSON } from './in-band-error.ts'
 
 const reference = (name: string): Json => ({ $ref: `#/components/schemas/${name}` })
 const json = (schema: Json): Json => ({ content: { 'application/json': { schema } } })
@@ -225,7 +225,10 @@ const pathsOf = (components: Components): Json => {
 /** Adds the schemas that no response refers to by its codec, and sorts all by name. */
 const schemasOf = (components: Components): Json => {
   inBandError.describe(components)
-  components.set('Error', s.shape({ code: s.count, message: s.string }).describe(components))
+  components.set(
+    'Error',
+    s.shape({ code: s.count, message: s.string, missingBlock: MISSING_BLOCK }).describe(components),
+  )
   components.set('BulkLine', BULK_LINE.describe(components))
   return Object.fromEntries([...components].sort(([a], [b]) => a.localeCompare(b, 'en')))
 }

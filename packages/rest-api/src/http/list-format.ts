@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { errorText, isClusterError } from '@cluster/interface'
+import { errorText, isClusterError, missingBlockOf } from '@cluster/interface'
 import { inBandError, NDJSON } from '../contract/in-band-error.ts'
 import { errorStatus } from './error-status.ts'
 import { JSON_TYPE, STREAM_TRAILER } from './raw-response.ts'
@@ -69,7 +69,8 @@ export const trailerFormat = (headers: readonly string[], emptyFirst: boolean): 
 
 export const inBandLine = (err: unknown): string => {
   const code = isClusterError(err) ? err.code : undefined
-  return `${inBandError.encode({ status: errorStatus(err), message: errorText(err), code })}\n`
+  const error = { status: errorStatus(err), message: errorText(err), code, missingBlock: missingBlockOf(err) }
+  return `${inBandError.encode(error)}\n`
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http'
-import { errorText, isClusterError, jsonString } from '@cluster/interface'
+import { errorText, isClusterError, jsonString, missingBlockOf } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
 import { errorStatus } from './error-status.ts'
 
@@ -42,5 +42,10 @@ export const writeJson = (
 export const writeError = (res: ServerResponse, err: unknown, headers: readonly string[] = []): void => {
   const code = isClusterError(err) ? [ERROR_CODE, err.code] : []
   const status = errorStatus(err)
-  writeJson(res, status, errorBody(status, errorText(err)), [...JSON_TYPE, ...code, ...headers])
+  const [message, block] = [errorText(err), missingBlockOf(err)]
+  const body =
+    block === undefined
+      ? errorBody(status, message)
+      : `${JSON.stringify({ code: status, message, missing_block: block })}\n`
+  writeJson(res, status, body, [...JSON_TYPE, ...code, ...headers])
 }

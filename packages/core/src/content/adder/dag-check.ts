@@ -108,16 +108,17 @@ function missingBlockFix({ addOptions, owner }: Job): string {
 export function blockReader(job: Job, signal = job.signal): (cid: CID) => Promise<Uint8Array> {
   const read = job.deps.reader.open('cluster')
   const input = job.addOptions.format === 'car' ? 'CAR file' : 'upload'
+  // The ctl of 1.3.0 recognizes these words, and the two codes.
   const lacks = (cid: CID) => `the ${input} is incomplete: it lacks block ${cid}`
   const fix = missingBlockFix(job)
   return async (cid) => {
     const data = await read(cid, { signal }).catch((cause: unknown) => {
       if (!isClusterError(cause, 'CONTENT_UNAVAILABLE')) throw cause
       const why = `${lacks(cid)}, and ${cause.data.why}. Fix: if a peer has the block, try again when it answers. Otherwise, ${fix}`
-      throw new ClusterError('CONTENT_UNAVAILABLE', { ...cause.data, why }, { cause })
+      throw new ClusterError('CONTENT_UNAVAILABLE', { ...cause.data, why, missingBlock: `${cid}` }, { cause })
     })
-    if (data === undefined)
-      throw new ClusterError('BAD_REQUEST', { why: `${lacks(cid)}, and no peer has that block. Fix: ${fix}` })
-    return data
+    if (data !== undefined) return data
+    const why = `${lacks(cid)}, and no peer has that block. Fix: ${fix}`
+    throw new ClusterError('BAD_REQUEST', { why, missingBlock: `${cid}` })
   }
 }

@@ -111,7 +111,10 @@ it('advises no-pin only if the pin would protect all parts', async () => {
 it('fails with a retryable error while the peer that has a missing block is down', async () => {
   store(2, y)
   world.crash(2)
-  await expect(add(root, [root, folder, x, z], { local: true })).rejects.toMatchObject({ code: 'CONTENT_UNAVAILABLE' })
+  await expect(add(root, [root, folder, x, z], { local: true })).rejects.toMatchObject({
+    code: 'CONTENT_UNAVAILABLE',
+    data: { missingBlock: `${y.cid}` },
+  })
   expect(isPinned(root)).toBe(false)
 })
 
