@@ -320,6 +320,44 @@ describe('an incremental upload', () => {
     await expect(world.run(incremental(big, { sends, options: { format } }))).rejects.toThrow(advice)
   })
 
+  describe.each([
+    ['all peers are up', false],
+    ['one peer is down', true],
+  ])('that leaves out a lost leaf while %s', (_, isOneDown) => {
+    const leaf = big.blocks[7] as Block
+
+    /** Peer 0 trusts the pin whose leaf it has lost, as an embedded node does until it notices. */
+    beforeEach(async () => {
+      await add(big, on(0))
+      nodes[0].stored.delete(keyOf(parseCid(leaf.cid)))
+      vi.spyOn(world.first.deps.blockStore, 'completeDags').mockResolvedValueOnce(true)
+      if (isOneDown) world.crash(2)
+    })
+    const sends = ({ cid }: Block) => !big.blocks.some((old) => old.cid === cid)
+
+    it('fails with that block, also if a destination has not noticed, and then repairs it', async () => {
+      const options = on(0, 1)
+      await expect(world.run(incremental(longer, { sends, options }))).rejects.toMatchObject({
+        data: { missingBlock: leaf.cid },
+      })
+      expect(world.first.state.pins.has(longer.root)).toBe(false)
+      await world.run(incremental(longer, { options }))
+      expect([nodes[0].has(big.root), nodes[1].has(longer.root)]).toEqual([true, true])
+    })
+  })
+
+  it('fails if the replacement of a destination turns out to need a lost leaf', async () => {
+    await add(big, on(0))
+    const leaf = big.blocks[7] as Block
+    nodes[0].stored.delete(keyOf(parseCid(leaf.cid)))
+    vi.spyOn(world.first.deps.blockStore, 'completeDags').mockResolvedValueOnce(true)
+    vi.spyOn(world.peer(1).local, 'completeDags').mockRejectedValue(new ClusterError('STOPPED', {}))
+    const sends = ({ cid }: Block) => !big.blocks.some((old) => old.cid === cid)
+    await expect(world.run(incremental(longer, { sends, options: on(0, 1) }))).rejects.toMatchObject({
+      data: { missingBlock: leaf.cid },
+    })
+  })
+
   it('is not pinned without its end, or with a block that does not match its CID', async () => {
     const [block] = big.blocks as [Block]
     const send = (...parts: UploadPart[]) =>

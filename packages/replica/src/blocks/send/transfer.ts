@@ -5,6 +5,7 @@ import {
   type CidText,
   isClusterError,
   isOneOf,
+  missingBlockOf,
   type PeerId,
   type Timer,
 } from '@cluster/interface'
@@ -35,6 +36,9 @@ const DEDUP_WINDOW = 2
  */
 const REPLAY_BYTES = 3 * BATCH_BYTES
 type Step = (destination: Destination) => Promise<void>
+
+/** A destination that has reported the DAG whole may have trusted an older pin. Only the client can supply the block. */
+const isContentLost = (err: unknown): boolean => missingBlockOf(err) !== undefined
 
 export interface TransferTerms extends DestinationTerms {
   /** A lower bound on the bytes of the distinct blocks, including those that are left out. */
@@ -164,6 +168,7 @@ export class Transfer {
       this.#lacking = added
       await this.#cut({ isLast: true })
       await this.#completeOn(added, roots, blocks()).catch((err: unknown) => {
+        if (isContentLost(err)) throw err
         for (const destination of added) destination.drop(err)
       })
     }
@@ -186,7 +191,7 @@ export class Transfer {
       }
       await this.flush()
     } catch (err) {
-      if (!areComplete.includes(true) || isClusterError(err, 'QUOTA_EXCEEDED')) throw err
+      if (!areComplete.includes(true) || isContentLost(err) || isClusterError(err, 'QUOTA_EXCEEDED')) throw err
       for (const destination of lacking) destination.drop(err)
     }
   }
