@@ -6,6 +6,8 @@ import { describe, expect, it } from 'vitest'
 import { loadConfig } from '../src/config/load.ts'
 import { loadPeer } from '../src/daemon/load-peer.ts'
 import { runDaemon } from '../src/daemon/run-daemon.ts'
+import { checkState } from '../src/doctor/files.ts'
+import { findingLine } from '../src/doctor/finding.ts'
 import { runDoctor } from '../src/doctor/run-doctor.ts'
 import { type InitOptions, initialise } from '../src/init/initialise.ts'
 import type { RunPeerOptions } from '../src/peer/run-peer.ts'
@@ -295,4 +297,23 @@ it('doctor gives a crdt peer no advice about raft, and warns if it trusts nobody
   await runDoctor(session, (line) => lines.push(line))
   expect(lines.join('\n')).toContain('WARN  crdt: consensus.crdt.trusted_peers is empty')
   expect(lines.join('\n')).not.toMatch(/raft|quorum|majority|init_peerset|has no effect/)
+})
+
+it.each<[string, (dag: string) => void]>([
+  ['corrupt', (dag) => writeFileSync(join(dag, 'CURRENT'), 'garbage')],
+  ['lost', (dag) => rmSync(dag, { recursive: true })],
+])('doctor and upgrade-check fail a %s DAG, with which the peer would not start', async (_, damage) => {
+  const { init, session, folder, import: importPins } = peer()
+  await init()
+  await importPins(`{"cid":"${CID}"}`)
+  mkdirSync(join(folder, 'crdt/pinned'), { recursive: true })
+  const verdicts = async () => {
+    const state = await checkState(folder, await loadConfig(session), undefined)
+    const upgrade = await Array.fromAsync(upgradeFindings(session))
+    return [...state.findings, ...upgrade.filter(({ subject }) => subject === 'data').slice(0, 1)].map(findingLine)
+  }
+  expect(await verdicts()).toEqual([expect.stringMatching(/^PASS/), expect.stringMatching(/^PASS/)])
+  damage(join(folder, 'crdt/dag'))
+  const failure = expect.stringMatching(/^FAIL.*crdt\/dag.*gets the pins from the other peers/s)
+  expect(await verdicts()).toEqual([failure, failure])
 })

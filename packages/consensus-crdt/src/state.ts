@@ -12,7 +12,7 @@ import {
   type StateJournal,
 } from '@cluster/interface'
 import {
-  damageIn,
+  damageInOpen,
   differingKeys,
   encodePinRecord,
   levelStores,
@@ -223,14 +223,20 @@ export async function createDag(folder: CrdtFolder): Promise<void> {
   if (!folder.hasDag) await (await openLevel(folder)).close()
 }
 
-async function openLevel(folder: CrdtFolder): Promise<Level> {
+/** Changes nothing, and also works while a peer uses the directory. Throws DATA_DAMAGED, DISK_FAILED. */
+export async function assertIntactDag(folder: CrdtFolder): Promise<void> {
   const path = folder.dagPath
-  await folder.create()
   // LevelDB would skip what it cannot read, and the peer would take the rest for the whole pinset.
-  const damage = await damageIn(path)
+  const damage = await damageInOpen(path)
   if (damage !== undefined) throw damaged(path, damage)
   // With a new DAG, the peer would unpin everything that its ledger lists.
   if (!folder.hasDag && existsSync(folder.ledgerPath)) throw damaged(path, 'it is missing, but this peer has had one')
+}
+
+async function openLevel(folder: CrdtFolder): Promise<Level> {
+  const path = folder.dagPath
+  await folder.create()
+  await assertIntactDag(folder)
   const level = new ClassicLevel<string, Uint8Array>(path, { valueEncoding: 'view' })
   try {
     await level.open()

@@ -1,5 +1,6 @@
 import { access, constants, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { assertIntactDag } from '@cluster/consensus-crdt'
 import { divergedError, quarantineFiles, type RaftFolder } from '@cluster/core'
 import { secretFingerprint } from '@cluster/host'
 import { ClusterError, errorText, isClusterError } from '@cluster/interface'
@@ -137,6 +138,7 @@ export async function checkState(
     const warning = await firstStartWarning(configFolder, loaded, { self })
     if (warning !== undefined) return { value: false, findings: [warn('state', warning.text, warning.fix)] }
     if (mode.name === 'raft') return await checkRaftState(mode.folder)
+    await assertIntactDag(mode.folder)
     const value = await mode.folder.hasContent()
     return { value, findings: [pass('state', value ? `in ${mode.folder.path}` : 'none yet')] }
   } catch (err) {
