@@ -22,6 +22,14 @@ it('names every router with its outcome, and passes while one may work', () => {
   ])
 })
 
+it.each<[States, RegExp]>([
+  [['unconfirmed'], /^WARN.*router0 has sent nothing but 404.*check the URLs/s],
+  [['failed', 'unconfirmed'], /^WARN.*router1 has sent nothing but 404/],
+  [['answered', 'unconfirmed'], /^PASS.*router1 has sent nothing but 404/],
+])('routers %j give %s', (states, line) => {
+  expect(linesOf(statusesOf('router', states))).toEqual([expect.stringMatching(line)])
+})
+
 it('suggests a router that the node lacks when all have failed', () => {
   const failed = (name: string): RoutingStatus => ({ kind: 'router', name, state: 'failed' })
   const old = failed('https://delegated-ipfs.dev')

@@ -30,14 +30,17 @@ export interface ScrubStatus {
 }
 
 export const ROUTING_KINDS = ['router', 'bootstrap', 'dht'] as const
-export const ROUTING_STATES = ['unasked', 'asked', 'answered', 'failed'] as const
+export const ROUTING_STATES = ['unasked', 'asked', 'answered', 'unconfirmed', 'failed'] as const
 
 /** The latest outcome of an embedded node's requests to a delegated router, a bootstrap peer or a DHT. */
 export interface RoutingStatus {
   readonly kind: (typeof ROUTING_KINDS)[number]
   /** The URL or multiaddress as configured, or the name of the DHT. */
   readonly name: string
-  /** `asked`: no request has been answered or has failed yet. A bootstrap peer answers by accepting a connection. */
+  /**
+   * `asked`: no request has been answered or has failed yet. A bootstrap peer answers by accepting a connection.
+   * `unconfirmed`: a router has only ever responded that it has nothing, as a wrong URL would too.
+   */
   readonly state: (typeof ROUTING_STATES)[number]
   /** The time of that outcome, in Unix milliseconds. */
   readonly atMs?: number

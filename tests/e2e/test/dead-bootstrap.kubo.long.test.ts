@@ -61,7 +61,7 @@ it(
 
     await pinFile(files[0])
     expect(await doctor()).toEqual([
-      `PASS  routers: ${router} answered at TIME`,
+      expect.stringContaining(`WARN  routers: no router is known to work: ${router} has sent nothing but 404`),
       `PASS  bootstrap: DHT answered at TIME; ${bootstrap} answered at TIME`,
     ])
     await within(TIMEOUT_MS, [peer], async () =>

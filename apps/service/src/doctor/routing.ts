@@ -14,6 +14,10 @@ export function routingFindings(statuses: readonly RoutingStatus[] = []): readon
 
 function routerFindings(routers: readonly RoutingStatus[]): readonly Finding[] {
   if (routers.length === 0) return []
+  if (routers.some(({ state }) => state === 'unconfirmed') && !routers.some(({ state }) => state === 'answered')) {
+    const fix = `check the URLs in ${EMBEDDED}.routers: the node appends /routing/v1 to each. If they are right, the warning ends with the first search that finds a provider`
+    return [warn('routers', `no router is known to work: ${describe(routers)}`, fix)]
+  }
   if (!haveAllFailed(routers)) return [pass('routers', describe(routers))]
   const other = INITIAL_ROUTERS.find((url) => !routers.some(({ name }) => name.startsWith(url)))
   const change = `add another${other === undefined ? '' : `, such as ${other},`} to ${EMBEDDED}.routers ${RESTART}`
@@ -46,5 +50,7 @@ function describe(statuses: readonly RoutingStatus[]): string {
 function outcomeOf({ name, state, atMs = 0, error }: RoutingStatus): string {
   const time = new Date(atMs).toISOString()
   if (state === 'asked') return `${name} was first asked at ${time}, and has not answered yet`
+  if (state === 'unconfirmed')
+    return `${name} has sent nothing but 404, last at ${time}: its path is wrong, or it knows none of the content`
   return `${name} ${state} at ${time}${error === undefined ? '' : ` (${error})`}`
 }

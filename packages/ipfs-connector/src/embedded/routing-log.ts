@@ -31,6 +31,7 @@ export class RoutingLog {
     service: Service,
     signal: AbortSignal | undefined,
     request: (onAnswer: () => void) => Promise<T>,
+    router?: { readonly isUnconfirmed?: boolean },
   ): Promise<T> {
     signal?.throwIfAborted()
     const record = (outcome: Pick<RoutingStatus, 'state' | 'error'>) =>
@@ -38,7 +39,7 @@ export class RoutingLog {
     let isAnswered = false
     const onAnswer = () => {
       isAnswered = true
-      record({ state: 'answered' })
+      record({ state: router?.isUnconfirmed ? 'unconfirmed' : 'answered' })
     }
     if ((this.#statuses.get(service.name)?.state ?? 'unasked') === 'unasked') record({ state: 'asked' })
     try {

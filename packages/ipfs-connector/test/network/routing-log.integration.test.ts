@@ -30,6 +30,30 @@ it('reports how each router has answered, and asks none to find out', async () =
   expect(node.routing()[0]).toMatchObject({ error: 'HTTP status 503', atMs: expect.any(Number) })
 })
 
+it('takes a 404 for an answer only from a URL that has once responded as a router', async () => {
+  const known = rawBlock('known')
+  const { url } = await serve((req, res) =>
+    req.url === `/routing/v1/providers/${known.cid}` ? res.end('{"Providers":[]}') : res.writeHead(404).end(),
+  )
+  const node = await fetching({ routers: [url, `${url}/wrong`] })
+  const statesAfter = async (cid: string) => {
+    const startedAt = await eventually(() => {
+      const now = Date.now()
+      expect(node.routing().every(({ atMs = 0 }) => atMs < now)).toBe(true)
+      return now
+    })
+    const ended = new AbortController()
+    const pinning = node.pin(pinOf(cid), { maySearch, signal: ended.signal }).catch(() => {})
+    await eventually(() => node.routing().every(({ state, atMs = 0 }) => state !== 'asked' && atMs >= startedAt))
+    ended.abort()
+    await pinning
+    return node.routing().map(({ state }) => state)
+  }
+  expect(await statesAfter(block.cid)).toEqual(['unconfirmed', 'unconfirmed'])
+  expect(await statesAfter(known.cid)).toEqual(['answered', 'unconfirmed'])
+  expect(await statesAfter(rawBlock('unknown').cid)).toEqual(['answered', 'unconfirmed'])
+})
+
 it('a configuration without `routers` has only the router that it always had', async () => {
   const node = await fetching({ routers: undefined })
   expect(node.routing().map(({ name }) => name)).toEqual(['https://delegated-ipfs.dev'])

@@ -114,7 +114,7 @@ const routingStatus = s.object<RoutingStatus>({
   name: s.doc(s.string, 'the URL or multiaddress as configured, or the name of the DHT'),
   state: s.doc(
     s.withDefault(s.oneOf(ROUTING_STATES), 'asked'),
-    'the latest outcome since the peer started; `asked` if there is none yet',
+    'the latest outcome since the peer started; `asked` if there is none yet, and `unconfirmed` for a router that has sent nothing but 404',
   ),
   atMs: s.optional(s.float, 'its time, in Unix milliseconds'),
   error: s.optional(s.string),

@@ -23,6 +23,8 @@ const listSchema = z.object({ Providers: records, Peers: records })
 export class DelegatedRouter implements Router {
   /** The origin, which has no credentials. */
   readonly name: string
+  /** Older routers respond with 404 if they have no record, and so does any server for a wrong path. */
+  isUnconfirmed = true
   readonly #base: string
   readonly #http: GuardedHttp
 
@@ -44,13 +46,19 @@ export class DelegatedRouter implements Router {
   async *ipnsRecords(name: CID, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     using response = await this.#http.get(`${this.#base}/ipns/${name.toString(base36)}`, IPNS_RECORD, signal, this.name)
     // Any other content type means that there is no record.
-    if (response?.headers['content-type']?.startsWith(IPNS_RECORD))
-      yield await buffer(atMost(MAX_IPNS_BYTES, response.body))
+    if (!response?.headers['content-type']?.startsWith(IPNS_RECORD)) return
+    this.isUnconfirmed = false
+    yield await buffer(atMost(MAX_IPNS_BYTES, response.body))
   }
 
   async *#records(path: string, signal: AbortSignal): AsyncGenerator<Provider> {
     using response = await this.#http.get(`${this.#base}/${path}`, `${NDJSON}, application/json`, signal, this.name)
-    if (response !== undefined) yield* parseProviders(response.body, response.headers['content-type'])
+    if (response === undefined) return
+    for await (const provider of parseProviders(response.body, response.headers['content-type'])) {
+      this.isUnconfirmed = false
+      yield provider
+    }
+    this.isUnconfirmed = false
   }
 }
 

@@ -11,6 +11,8 @@ export interface Provider {
 /** A DHT or a delegated router. Each call throws if nobody answered. */
 export interface Router {
   readonly name: string
+  /** Set until a response has shown that the configured URL is that of a router. */
+  readonly isUnconfirmed?: boolean
   findProviders(cid: CID, signal: AbortSignal): AsyncIterable<Provider>
   /** The current addresses of a node, since a provider record outlives those that came with it. Empty if unknown. */
   findPeer(id: PeerId, signal: AbortSignal): Promise<string[]>

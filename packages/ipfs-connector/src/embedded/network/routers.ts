@@ -118,9 +118,8 @@ export class Routers {
   ): Promise<void> {
     const url = this.#urls.get(router)
     const service: Service = url === undefined ? { kind: 'dht', name: router.name } : { kind: 'router', name: url }
-    return this.#deps.routingLog.observe(service, outer, (onAnswer) =>
-      this.#timed(ms, outer, (signal) => work(signal, onAnswer)),
-    )
+    const request = (onAnswer: () => void) => this.#timed(ms, outer, (signal) => work(signal, onAnswer))
+    return this.#deps.routingLog.observe(service, outer, request, router)
   }
 
   /** Unlike `within`, lets `work` succeed with what it has at the deadline. */
