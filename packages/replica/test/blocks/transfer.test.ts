@@ -2,10 +2,11 @@ import type { Block, PeerId } from '@cluster/interface'
 import { BATCH_BYTES, type BatchMessage, type SmallUpload } from '@cluster/peer-kit/rpc'
 import { allocateBuffer, releaseBuffer } from '@cluster/runtime/buffers'
 import { settle, VirtualClock } from '@cluster/testkit'
-import { expect, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import type { SendDeps } from '../../src/blocks/send/deps.ts'
+import { UploadMemory } from '../../src/blocks/send/memory.ts'
 import { BlockSender } from '../../src/blocks/send/sender.ts'
-import type { TransferTerms } from '../../src/blocks/send/transfer.ts'
+import type { Transfer, TransferTerms } from '../../src/blocks/send/transfer.ts'
 import type { WriteOptions } from '../../src/blocks/store/store.ts'
 
 const BLOCK_BYTES = 256 * 1024
@@ -13,7 +14,7 @@ const PER_BATCH = BATCH_BYTES / BLOCK_BYTES
 const PEERS = ['self', 'a', 'b', 'c', 'go']
 
 /** A transfer of buffers that their owner releases as early as it may. Each peer reads them as late as it may. */
-function transferTo(peers: readonly PeerId[], terms: Partial<TransferTerms> = {}) {
+function transferTo(peers: readonly PeerId[], terms: Partial<TransferTerms> = {}, memory = new UploadMemory()) {
   const sent: Block[] = []
   /** The numbers of the blocks that each peer has read intact. */
   const read = new Map(PEERS.map((peer) => [peer, [] as number[]]))
@@ -52,7 +53,7 @@ function transferTo(peers: readonly PeerId[], terms: Partial<TransferTerms> = {}
   const peerSet = { storagePeers: () => PEERS }
   const deps = { self: 'self', store, remote, failureLog, peerSet, clock: new VirtualClock() }
   // The cast is safe: these transfers use nothing else.
-  const sender = new BlockSender(deps as unknown as SendDeps)
+  const sender = new BlockSender(deps as unknown as SendDeps, memory)
   const transfer = sender.open(peers, { bytesMax: Infinity, ...terms }, new AbortController().signal)
   const put = async (count: number) => {
     for (let i = 0; i < count; i++) {
@@ -65,7 +66,7 @@ function transferTo(peers: readonly PeerId[], terms: Partial<TransferTerms> = {}
   }
   const held = () => sent.filter(({ data }) => data.length > 0).length
   const hasAll = (peer: PeerId) => new Set(read.get(peer)).size === sent.length
-  return { transfer, put, held, hasAll, delays, read }
+  return { transfer, put, held, hasAll, delays, read, clock: deps.clock }
 }
 
 test.each([3, 6 * PER_BATCH + 1])('each of %i blocks is freed once all destinations have read it', async (count) => {
@@ -123,4 +124,70 @@ test.each([3, PER_BATCH])('a call that outlasts its upload can still read its %i
   delay.resolve()
   while (held() > 0) await settle()
   expect(hasAll('a')).toBe(true)
+})
+
+describe('uploads that share memory for two batches', () => {
+  const PER_MIB = (1 << 20) / BLOCK_BYTES
+  const replace = async () => ['b']
+  const sharing = () => {
+    const memory = new UploadMemory(2 * BATCH_BYTES)
+    return (peer = 'a') => transferTo([peer], { replace }, memory)
+  }
+
+  test.each(['a', 'go'])('hold only 1 MiB and a block each beyond that, and all reach peer %s', async (peer) => {
+    const open = sharing()
+    const uploads = Array.from({ length: 4 }, () => open(peer))
+    let peak = 0
+    const send = async ({ put, transfer }: (typeof uploads)[number]) => {
+      for (let i = 0; i < 2 * PER_BATCH; i++) {
+        await put(1)
+        const total = uploads.reduce((sum, { held }) => sum + held(), 0)
+        peak = Math.max(peak, total)
+      }
+      await transfer.flush({ isWhole: true })
+    }
+    await Promise.all(uploads.map(send))
+    expect(peak).toBeLessThanOrEqual(2 * PER_BATCH + uploads.length * (PER_MIB + 1))
+    expect(uploads.map(({ hasAll }) => hasAll(peer))).toEqual([true, true, true, true])
+  })
+
+  test('do not wait for one whose destination hangs, and a small one waits for nothing', async () => {
+    const open = sharing()
+    const [stuck, large, small] = [open(), open(), open()]
+    for (const { delays } of [stuck, small]) delays.set('a', new Promise(() => {}))
+    void stuck.put(3 * PER_BATCH)
+    while (stuck.held() <= 2 * PER_BATCH) await settle()
+    await small.put(PER_MIB)
+    await large.put(PER_BATCH)
+    expect(large.held()).toBeLessThanOrEqual(PER_MIB + 1)
+    await large.transfer.flush({ isWhole: true })
+    expect(large.hasAll('a')).toBe(true)
+  })
+
+  test('take it from an idle client only when it is needed, whose upload can still end', async () => {
+    const open = sharing()
+    const [idle, other] = [open(), open()]
+    await idle.put(2 * PER_BATCH)
+    await idle.clock.advance(5_000)
+    while (!idle.hasAll('a')) await settle()
+    expect(idle.held()).toBe(2 * PER_BATCH)
+    await other.put(1)
+    await idle.clock.advance(5_000)
+    await vi.waitFor(() => expect(idle.held()).toBe(0), { interval: 1 })
+    await idle.put(1)
+    await idle.transfer.flush({ isWhole: true })
+    expect(idle.hasAll('a')).toBe(true)
+  })
+
+  test.each<[string, (transfer: Transfer) => unknown]>([
+    ['is stored', (transfer) => transfer.flush({ isWhole: true })],
+    ['has failed', (transfer) => transfer.abandon(new Error('aborted'))],
+  ])('get the share of one that %s', async (_, end) => {
+    const open = sharing()
+    const [first, second] = [open(), open()]
+    await first.put(2 * PER_BATCH)
+    await end(first.transfer)
+    await second.put(2 * PER_BATCH)
+    await vi.waitFor(() => expect([first.held(), second.held()]).toEqual([0, 2 * PER_BATCH]), { interval: 1 })
+  })
 })

@@ -1,7 +1,7 @@
 import { type Block, type CidText, isEverywhere, type PeerId, type Pin, type Timer } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { BATCH_BLOCKS, BATCH_BYTES, SMALL_BYTES } from '@cluster/peer-kit/rpc'
-import type { Receipt, Transfer, Vacancies } from '@cluster/replica'
+import type { MemoryShare, Receipt, Transfer, Vacancies } from '@cluster/replica'
 import { yieldToEventLoop } from '@cluster/runtime'
 import { Loans } from '@cluster/runtime/buffers'
 import type { CID } from 'multiformats/cid'
@@ -31,6 +31,7 @@ export class Upload implements Sink {
   #placement: Destinations
   readonly #allocations = Promise.withResolvers<readonly PeerId[]>()
   readonly #head = { blocks: [] as Block[], loans: new Loans(), bytes: 0, outputs: 0 }
+  readonly #headMemory: MemoryShare
   #timer: Timer | undefined
   #fallback: Destinations | undefined
   /** The preferred peers that were full at the allocation. */
@@ -50,6 +51,7 @@ export class Upload implements Sink {
   private constructor(job: Job, placement: Destinations) {
     this.#job = job
     this.#placement = placement
+    this.#headMemory = job.deps.sender.memory.share()
     this.#yieldedAt = job.deps.clock.monotonic()
     if (!placement.hasChoice) this.#started = this.#send(job.owner?.preferred ?? [])
   }
@@ -73,6 +75,7 @@ export class Upload implements Sink {
     this.#head.blocks.push(block)
     this.#head.loans.add(data)
     this.#head.bytes += data.length
+    if (!this.#isAbandoned) this.#headMemory.set(this.#head.bytes)
     await this.#startWhenDue()
   }
 
@@ -135,6 +138,7 @@ export class Upload implements Sink {
 
   abandon(why: unknown): void {
     this.#isAbandoned = true
+    this.#headMemory.set(0)
     this.#timer?.cancel()
     this.#allocations.resolve(this.#placement.allocations)
     this.#transfer?.abandon(why)
@@ -142,7 +146,8 @@ export class Upload implements Sink {
 
   async #startWhenDue(): Promise<void> {
     const { blocks, bytes, outputs } = this.#head
-    if (bytes >= BATCH_BYTES || blocks.length >= BATCH_BLOCKS || outputs >= HEAD_OUTPUTS) await this.#start()
+    const isFull = bytes >= BATCH_BYTES || blocks.length >= BATCH_BLOCKS || outputs >= HEAD_OUTPUTS
+    if (isFull || this.#headMemory.isExcessive) await this.#start()
     // The importer gets the error from its next call.
     else this.#timer ??= this.#job.deps.clock.schedule(HEAD_MS, () => void this.#start().catch(() => undefined))
   }
@@ -205,6 +210,7 @@ export class Upload implements Sink {
     this.#transfer = transfer
     using _ = this.#head.loans
     for (const block of this.#head.blocks.splice(0)) await transfer.put(block)
+    this.#headMemory.set(0)
     return transfer
   }
 }

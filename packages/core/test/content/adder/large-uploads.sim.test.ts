@@ -195,6 +195,35 @@ describe('a large upload', () => {
   })
 })
 
+describe('while the memory for uploads is used up', () => {
+  beforeEach(() => {
+    for (const { deps } of world.peers.values()) deps.sender.memory.share().set(Number.MAX_SAFE_INTEGER / 2)
+  })
+
+  it('two peers upload to each other, in batches of about 1 MiB', async () => {
+    const batches = [0, 1].map((i) => vi.spyOn(world.peer(i).local, 'storeBatch'))
+    const through = (i: number, { data }: Dag) =>
+      collect(world.peer(i).cluster.add(upload(file('file', data)), addOptions(on(1 - i))))
+    await world.run(Promise.all([through(0, big), through(1, longer)]))
+    expect([nodes[1].has(big.root), nodes[0].has(longer.root)]).toEqual([true, true])
+    for (const { mock } of batches) expect(mock.calls.length).toBeGreaterThanOrEqual(SIZE / (1.25 * MIB))
+  })
+
+  it('an upload is allocated by its first MiB', async () => {
+    using holdersOf = vi.spyOn(world.first.deps.sender, 'holdersOf')
+    await add(big, { replicationFactorMin: 1, replicationFactorMax: 1 })
+    expect(holdersOf.mock.calls[0]?.[0].reduce((sum, { size }) => sum + size, 0)).toBeLessThan(2 * MIB)
+    expect(nodes.filter((node) => node.has(big.root))).toHaveLength(1)
+  })
+
+  it('an incremental upload is completed where IPFS cannot fetch', async () => {
+    disconnect()
+    await add(big, on(1))
+    await world.run(incremental(longer, { options: on(2) }))
+    expect(nodes[2].has(longer.root)).toBe(true)
+  })
+})
+
 describe('a destination that stops during an upload', () => {
   /** Peer 1 stops when it is sent a batch. */
   function stopAtBatch(count: number): void {

@@ -5,6 +5,7 @@ import type { FailureLog, RemotePeers } from '@cluster/peer-kit/rpc'
 import { callOrDefault } from '@cluster/peer-kit/rpc'
 import type { BlockStore } from '../store/store.ts'
 import type { UploadGroups } from './groups.ts'
+import type { UploadMemory } from './memory.ts'
 
 type StoreMethod = 'missingBlocks' | 'storeAll' | 'beginUpload' | 'storeBatch' | 'completeDags' | 'endUpload'
 type OpeningMethod = 'storeAll' | 'beginUpload'
@@ -24,6 +25,7 @@ export interface SendDeps {
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
   readonly failureLog: FailureLog
   readonly groups: UploadGroups
+  readonly memory: UploadMemory
   readonly clock: Clock
 }
 

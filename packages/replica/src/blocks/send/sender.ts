@@ -3,6 +3,7 @@ import { BATCH_BLOCKS, BLOCK_STATE } from '@cluster/peer-kit/rpc'
 import { PEER_TIMEOUT_MS, within } from '@cluster/runtime'
 import { type SendDeps, storeOn, trustedPeers } from './deps.ts'
 import { uploadGroups } from './groups.ts'
+import { UploadMemory } from './memory.ts'
 import { Transfer, type TransferTerms } from './transfer.ts'
 
 /** A peer is asked about all blocks only if it has one of a sample, since most peers have none of them. */
@@ -14,10 +15,12 @@ const HOLDER_SHARE = 1 / 4
 
 /** The sending side of uploads: finds out which peers have their blocks, and takes the others to their destinations. */
 export class BlockSender {
+  readonly memory: UploadMemory
   readonly #deps: SendDeps
 
-  constructor(deps: Omit<SendDeps, 'groups'>) {
-    this.#deps = { ...deps, groups: uploadGroups(deps.clock) }
+  constructor(deps: Omit<SendDeps, 'groups' | 'memory'>, memory = new UploadMemory()) {
+    this.memory = memory
+    this.#deps = { ...deps, memory, groups: uploadGroups(deps.clock) }
   }
 
   /** The caller must end the transfer with `confirm` or `abandon`. */

@@ -15,6 +15,7 @@ import { Loans } from '@cluster/runtime/buffers'
 import { type SendDeps, storeOn, trustedPeers } from './deps.ts'
 import type { Destination } from './destination.ts'
 import { DestinationSet, type DestinationTerms, isAlive, type Receipt } from './destination-set.ts'
+import type { MemoryShare } from './memory.ts'
 
 /**
  * How long a batch waits for more blocks. A destination learns of an upload by its first batch, and a slow upload
@@ -35,6 +36,8 @@ const DEDUP_WINDOW = 2
  * destinations. It is the most that a fast upload has in flight.
  */
 const REPLAY_BYTES = 3 * BATCH_BYTES
+/** Those, and the open batch. */
+const HELD_BYTES_MAX = REPLAY_BYTES + BATCH_BYTES
 type Step = (destination: Destination) => Promise<void>
 
 /** A destination that has reported the DAG whole may have trusted an older pin. Only the client can supply the block. */
@@ -74,6 +77,9 @@ export class Transfer {
   readonly #batchLoans = new Loans()
   #batchBytes = 0
   #sentBytes = 0
+  /** The sent bytes that are known to have left memory. */
+  #freedBytes = 0
+  readonly #memory: MemoryShare
   /** When the last batch was cut. */
   #cutAt: number | undefined
   /** The latest step. Steps take turns, since the timer cuts batches too. */
@@ -89,6 +95,7 @@ export class Transfer {
     this.#deps = deps
     this.#terms = terms
     this.#signal = signal
+    this.#memory = deps.memory.share()
     this.#begunAt = deps.clock.monotonic()
     this.#heardAt = this.#begunAt
     this.destinations = new DestinationSet(deps, peers, terms)
@@ -113,7 +120,9 @@ export class Transfer {
     this.#batch.push(block)
     this.#batchLoans.add(block.data)
     this.#batchBytes += block.data.length
-    if (this.#batchBytes >= BATCH_BYTES || this.#batch.length >= BATCH_BLOCKS) await this.#cut()
+    this.#count()
+    if (this.#memory.isExcessive) await this.#freeMemory()
+    else if (this.#batchBytes >= BATCH_BYTES || this.#batch.length >= BATCH_BLOCKS) await this.#cut()
   }
 
   /** Call this when the upload moves on without a block to send, also if it waits for its client again after `flush`. */
@@ -133,10 +142,8 @@ export class Transfer {
       await this.#cut({ isLast: true })
       await this.#step((destination) => destination.drain())
     }
-    if (isWhole) {
-      this.#steps = undefined
-      this.destinations.choose()
-    }
+    if (isWhole) this.destinations.choose()
+    if (isWhole || this.#steps === undefined) this.#endReplay()
     this.#assertMembers()
   }
 
@@ -145,7 +152,7 @@ export class Transfer {
    * cannot, `blocks` is read, which has all blocks of the DAGs.
    */
   async complete(roots: readonly CidText[], blocks: () => AsyncIterable<Block>): Promise<void> {
-    this.#steps = undefined
+    this.#endReplay()
     const asked = new Set<Destination>()
     const unasked = () => this.destinations.best().filter((destination) => !asked.has(destination))
     // The fallback would have to fetch everything, so it waits until it is needed.
@@ -221,11 +228,33 @@ export class Transfer {
     if (this.#heardAt !== undefined) this.#heardAt = this.#deps.clock.monotonic()
   }
 
+  /** Has the blocks so far stored, and keeps none for a replacement. */
+  async #freeMemory(): Promise<void> {
+    const cutting = this.#cut()
+    const sentBytes = this.#sentBytes
+    await Promise.all([cutting, this.#step((destination) => destination.drain())])
+    this.#endReplay(sentBytes)
+  }
+
+  /** Call this once the destinations have stored the first `storedBytes`. */
+  #endReplay(storedBytes = this.#sentBytes): void {
+    this.#steps = undefined
+    void this.#step()
+    this.#freedBytes = Math.max(this.#freedBytes, storedBytes)
+    this.#count()
+  }
+
+  #count(): void {
+    const bytes = this.#sentBytes + this.#batchBytes - this.#freedBytes
+    this.#memory.set(this.#hasEnded ? 0 : Math.min(bytes, HELD_BYTES_MAX))
+  }
+
   #stop(): void {
     this.#hasEnded = true
     this.#timer.cancel()
     this.#steps = undefined
     void this.#step(undefined, this.#takeBatch().loans)
+    this.#count()
     this.#signal.removeEventListener('abort', this.#onAbort)
   }
 
@@ -311,7 +340,9 @@ export class Transfer {
     const now = clock.monotonic()
     this.#timer = clock.schedule(TICK_MS, () => this.#tick())
     const hasLingered = this.#cutAt === undefined || (this.#batch.length > 0 && now - this.#cutAt >= LINGER_MS)
-    if (hasLingered && this.#awaited.size === 0) void this.#cut()
+    // An idle client must not keep the memory that others need.
+    if (this.#awaited.size === 0 && this.#memory.isExcessive) void this.#freeMemory()
+    else if (this.#awaited.size === 0 && hasLingered) void this.#cut()
     const alive = this.destinations.all.filter(isAlive)
     if (this.#awaited.size > 0) this.#heard()
     if (now - (this.#heardAt ?? now) < SILENCE_MAX_MS) for (const destination of alive) destination.renewIfDue()
