@@ -17,7 +17,8 @@ export function upgradedPeer(settings: Parameters<typeof changed>[0], version = 
   const mode = 'consensus' in settings ? 'crdt' : 'raft'
   write('service.json', JSON.stringify(changed(settings)))
   write('identity.json', goldenText('identity.json'))
-  write(`${mode}/pinned/CURRENT`)
+  // A crdt peer that has a ledger but no DAG has lost its data.
+  write(mode === 'raft' ? 'raft/pinned/CURRENT' : 'crdt/synced')
   write(`${mode}.format`, JSON.stringify({ format: mode === 'raft' ? 3 : 1, version }))
   async function lines(wanted: string, env = {}) {
     const findings = await Array.fromAsync(upgradeFindings({ folder, force: false, logger: new MemoryLogger(), env }))
