@@ -139,7 +139,7 @@ export const GATEWAY_OPERATIONS = {
   link: operation(
     'GET /shares/:hash',
     'read',
-    'Tell whether the link to a CID works, whoever has published it. An account must have pinned it.',
+    'Tell whether the link to a CID works, regardless of which owner has published it. An account must have pinned it.',
     one(
       s.named('Link', () =>
         s.struct({
