@@ -16,6 +16,7 @@ import { UPLOAD_SAMPLE } from '../contract/content-types.ts'
 import { encodeParts, type SentPart } from '../contract/upload-frames.ts'
 import { BlockBuffers } from './block-buffers.ts'
 import { type DagBuilder, dagBuilderFor } from './dag-builder.ts'
+import { NewContent } from './new-content.ts'
 import type { Upload } from './plain-upload.ts'
 import { type Batch, UploadBatches, weightOf } from './upload-batches.ts'
 
@@ -69,6 +70,7 @@ class UploadBody {
   readonly #ask: AskMissing
   readonly #clock: Clock
   readonly #batches: UploadBatches<End>
+  readonly #newContent: NewContent
   readonly #buffers = new BlockBuffers()
   /** Has room for one write of small blocks. */
   readonly #scratch = Buffer.allocUnsafeSlow(2 * WRITE_BYTES)
@@ -87,6 +89,7 @@ class UploadBody {
     this.#ask = ask
     this.#clock = clock
     this.#batches = new UploadBatches(clock)
+    this.#newContent = new NewContent(clock)
   }
 
   /** Resolves with the body when the first batch is built, so that the peer does not wait for it. */
@@ -179,13 +182,16 @@ class UploadBody {
   async #answered(batch: Batch<End>): Promise<Answered> {
     const sizes = new Map(blocksOf(batch).map(({ cid, data }) => [cid, data.length]))
     const asked = [...sizes].map(([cid, size]) => ({ cid, size })).filter(({ cid }) => cid.length <= CID_CHARACTERS_MAX)
-    if (asked.length === 0 || this.#unanswered >= UNANSWERED_MAX) return { ...batch, present: new Set() }
+    const bytes = asked.reduce((sum, { size }) => sum + size, 0)
+    if (asked.length === 0 || this.#unanswered >= UNANSWERED_MAX || this.#newContent.continuesWith(bytes))
+      return { ...batch, present: new Set() }
     this.#isAsking = true
     try {
       const missing = await within(this.#clock, ANSWER_MS, this.#stopped, ({ signal }) => this.#ask(asked, signal))
       this.#unanswered = 0
       const present = new Set(asked.map(({ cid }) => cid))
       for (const cid of missing) present.delete(cid)
+      this.#newContent.onAnswer({ isAllNew: present.size === 0 })
       return { ...batch, present }
     } catch (err) {
       // The account's rate recovers with time.
