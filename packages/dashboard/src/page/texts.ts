@@ -373,7 +373,7 @@ export const texts = {
     lastReplicas: (n: number) => `${count(n, 'pin may lose its', 'pins may lose their')} last replica.`,
     noLastReplicas: 'No pin will lose its last replica.',
     interrupted:
-      'Progress updates were interrupted. The operation may still be running: press the button again to follow it.',
+      'Progress updates were interrupted. The work may still be running: press the button again to follow it.',
     removed: (name: string) => `${name} was removed.`,
     drain: 'Drain',
     drainTitle: (name: string) => `Drain ${name}?`,
