@@ -396,6 +396,15 @@ describe('doctor', () => {
     )
   })
 
+  it('finds a corrupt raft log', async () => {
+    const folder = folderWith()
+    mkdirSync(join(folder, 'raft/wal'), { recursive: true })
+    writeFileSync(join(folder, 'raft/wal/000000000001.wal'), 'garbage')
+    const { code, about } = await doctor(folder)
+    expect(code).not.toBe(0)
+    expect(about('state')).toEqual([expect.stringMatching(/^FAIL.*000000000001.wal is corrupt.*state cleanup/)])
+  })
+
   it('treats an empty raft directory as no state, as a start does', async () => {
     const folder = folderWith()
     mkdirSync(join(folder, 'raft'))

@@ -78,6 +78,7 @@ export type {
 export { decideStart, type StartStep } from './start/decide.ts'
 export { type LogAvailability, logAvailabilityOf } from './start/log-availability.ts'
 export { type LogStatus, newerLogStatus } from './start/log-status.ts'
+export { assertIntactLog } from './storage/check.ts'
 export { FileStorage, type FileStorageOptions } from './storage/file-storage.ts'
 export type { FileSystem, OpenFile } from './storage/file-system.ts'
 export { MemoryDisk, MemoryStorage } from './storage/memory-storage.ts'

@@ -5,6 +5,7 @@ import { divergedError, quarantineFiles, type RaftFolder } from '@cluster/core'
 import { secretFingerprint } from '@cluster/host'
 import { ClusterError, errorText, isClusterError } from '@cluster/interface'
 import { parsePeerstore } from '@cluster/peerstore'
+import { assertIntactLog } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
 import { LOCK_FILE, lockFileProblem } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
@@ -162,6 +163,7 @@ async function checkRaftState(folder: RaftFolder): Promise<Checked<boolean>> {
     return { value: hasState, findings: [warn('state', message, fix)] }
   }
   folder.refuseGoData()
+  await assertIntactLog(folder.path)
   const older = (await folder.origin())?.older
   // A daemon gives up an empty second cluster at once.
   if (older !== undefined) throw new ClusterError('SECOND_CLUSTER', { peer: older.peer, hasPins: true })

@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { ClusterError } from '@cluster/interface'
 import { ByteReader, ByteWriter, FormatError } from './bytes.ts'
@@ -27,6 +28,18 @@ export const segmentName = (sequence: number): string => `${String(sequence).pad
 export const sequenceOf = (name: string): number | undefined => {
   const match = /^(\d{12})\.wal$/.exec(name)
   return match ? Number(match[1]) : undefined
+}
+
+/** The numbers of the segments among the sorted `names` in `folder`. Throws DATA_DAMAGED if they have a gap. */
+export function sequencesAmong(names: readonly string[], folder: string): readonly number[] {
+  const sequences = names.map(sequenceOf).filter((sequence) => sequence !== undefined)
+  for (const [i, sequence] of sequences.entries()) {
+    const expected = (sequences[0] ?? 0) + i
+    if (sequence === expected) continue
+    const file = join(folder, segmentName(sequence))
+    throw new ClusterError('DATA_DAMAGED', { file, offset: 0, why: `${segmentName(expected)} is missing` })
+  }
+  return sequences
 }
 
 export function encodeSegmentHeader({ version, sequence, salt, size, nodeId }: SegmentHeader): Buffer {

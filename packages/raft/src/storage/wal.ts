@@ -13,7 +13,7 @@ import {
   type SegmentVersion,
   scanSegment,
   segmentName,
-  sequenceOf,
+  sequencesAmong,
   writeZeros,
 } from './segment.ts'
 
@@ -141,15 +141,9 @@ export class Wal {
     const { fs, folder } = this.#options
     const names = await fs.list(folder)
     if (names.includes(SPARE_NAME)) await fs.remove(join(folder, SPARE_NAME))
-    const sequences = names.map(sequenceOf).filter((sequence) => sequence !== undefined)
-    for (const [i, sequence] of sequences.entries()) {
-      const path = join(folder, segmentName(sequence))
-      const expected = (sequences[0] ?? 0) + i
-      if (sequence !== expected) {
-        throw new ClusterError('DATA_DAMAGED', { file: path, offset: 0, why: `${segmentName(expected)} is missing` })
-      }
-      await this.#read(path, sequence, i === sequences.length - 1)
-    }
+    const sequences = sequencesAmong(names, folder)
+    for (const sequence of sequences)
+      await this.#read(join(folder, segmentName(sequence)), sequence, sequence === sequences.at(-1))
     this.#isNew = sequences.length === 0
     if (this.#isNew) await this.#rotate(1, 2)
   }

@@ -4,7 +4,9 @@ import { isClusterError } from '@cluster/interface'
 import { MemoryLogger, SeededRandom } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
 import type { Entry } from '../../src/core/types.ts'
+import { assertIntactLog } from '../../src/storage/check.ts'
 import { FileStorage } from '../../src/storage/file-storage.ts'
+import { type FileSystem, nodeFileSystem } from '../../src/storage/file-system.ts'
 import { commands, plain, snapshotMeta } from '../../src/testing/entries.ts'
 import { temporaryFolder } from './temporary-folder.ts'
 
@@ -44,11 +46,19 @@ async function entriesOf(folder: string): Promise<readonly Entry[]> {
   }
 }
 
-const damageOf = (folder: string) =>
-  entriesOf(folder).then(
+const damageIn = (reading: Promise<unknown>) =>
+  reading.then(
     () => undefined,
     (err: unknown) => (isClusterError(err, 'DATA_DAMAGED') ? err.data : Promise.reject(err)),
   )
+
+/** Also requires that `assertIntactLog` has predicted it. */
+async function damageOf(folder: string) {
+  const predicted = await damageIn(assertIntactLog(folder))
+  const damage = await damageIn(entriesOf(folder))
+  expect(predicted).toEqual(damage)
+  return damage
+}
 
 /** The offset at which a segment's written data ends. */
 async function endOf(path: string): Promise<number> {
@@ -207,6 +217,27 @@ describe('any other corruption is rejected with file and offset', () => {
       await writeFile(last(made), random.chance(0.5) ? Buffer.concat([head, body]) : body)
       await damageOf(made.folder)
     }
+  })
+})
+
+describe('assertIntactLog', () => {
+  test('accepts a torn write and an empty directory, and changes neither', async () => {
+    const [made, empty] = [await logOf(3), await temporaryFolder()]
+    const end = await endOf(last(made))
+    await edit(last(made), (bytes) => bytes.fill(1, end + 10, end + 20))
+    const before = await readFile(last(made))
+    for (const folder of [made.folder, empty]) await assertIntactLog(folder)
+    expect([await readFile(last(made)), await readdir(empty)]).toEqual([before, []])
+  })
+
+  test('accepts a log whose node deletes a segment meanwhile', async () => {
+    const { folder } = await logOf(40)
+    const storage = openIn(folder)
+    await storage.open()
+    await (await storage.createSnapshot(snapshotMeta(38, 1))).commit()
+    const open: FileSystem['open'] = (path, mode) => storage.compact(38).then(() => nodeFileSystem.open(path, mode))
+    await expect(assertIntactLog(folder, { ...nodeFileSystem, open })).resolves.toBeUndefined()
+    await storage.close()
   })
 })
 
