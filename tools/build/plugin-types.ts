@@ -1,4 +1,4 @@
-import { rollup } from 'rollup'
+import { type Plugin, rollup } from 'rollup'
 import { dts } from 'rollup-plugin-dts'
 
 /**
@@ -9,10 +9,19 @@ import { dts } from 'rollup-plugin-dts'
 const [file = 'dist/plugin.d.ts'] = process.argv.slice(2)
 // Without the source condition, the packages' types come from their build, which is three times as fast.
 const compilerOptions = { preserveSymlinks: false, customConditions: [] }
+/**
+ * `dts` exports each type of a namespace, such as zod's, through an alias. It copies the `in` and `out` of the type's
+ * parameters, which TypeScript rejects in an alias of another type.
+ */
+const withoutAliasVariance: Plugin = {
+  name: 'without-alias-variance',
+  renderChunk: (code) =>
+    code.replace(/^type [\w$]+<.*> = [\w$]+<[\w$, ]+>;$/gm, (alias) => alias.replace(/(?<=<|, )(?:in |out )+/g, '')),
+}
 const bundle = await rollup({
   input: 'src/plugin.ts',
   // Leave oclif's types out, because each plugin installs its own oclif.
   external: [/^node:/, /^@oclif\//],
-  plugins: [dts({ respectExternal: true, tsconfig: 'tsconfig.json', compilerOptions })],
+  plugins: [dts({ respectExternal: true, tsconfig: 'tsconfig.json', compilerOptions }), withoutAliasVariance],
 })
 await bundle.write({ file, format: 'es' })
