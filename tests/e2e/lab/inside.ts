@@ -25,7 +25,8 @@ function forward(server: Server, port: number): void {
     near.setNoDelay()
     // An error on one side also closes the other.
     near.on('error', () => undefined).on('close', () => far.destroy())
-    far.on('error', () => undefined).on('close', () => near.destroy())
+    // A slow client may not have read the end of the response yet.
+    far.on('error', () => undefined).on('close', (hadError) => (hadError ? near.destroy() : near.destroySoon()))
     near.pipe(far).pipe(near)
   })
 }
