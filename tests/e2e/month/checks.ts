@@ -1,15 +1,12 @@
-import { once } from 'node:events'
-import { rm } from 'node:fs/promises'
-import { get } from 'node:http'
-import { join } from 'node:path'
-import { buffer } from 'node:stream/consumers'
 import { eventually, type SeededRandom } from '@cluster/testkit'
 import type { LabPeer } from '../lab/cluster.ts'
 import { isHere, isRetainedOn, type PinLine, pinsetOf } from '../soak/pinset.ts'
 import { damageOf, flipBit, hasIntactCopy, storedBlocks, walk } from '../src/stored-blocks.ts'
-import { differenceOf } from './files.ts'
-import { GATEWAY_PORT, HOUR_MS, type Machines, PATIENCE } from './machines.ts'
-import type { Stored, User } from './user.ts'
+import { GATEWAY_PORT, HOUR_MS, type Machines } from './machines.ts'
+import { Privacy } from './privacy.ts'
+import { PATIENCE, send, together } from './requests.ts'
+import { restoreWithCtl, restoreWithTar } from './restores.ts'
+import type { User } from './user.ts'
 
 const SITE_RECORD = 'site blog'
 const DOWNLOADS_AT_ONCE = 3
@@ -25,7 +22,6 @@ export class Checks {
   readonly #machines: Machines
   readonly #user: User
   readonly #random: SeededRandom
-  readonly #gateways = new Map<LabPeer, number>()
   #flip: { readonly peer: LabPeer; readonly atMs: number } | undefined
 
   constructor(machines: Machines, user: User, random: SeededRandom) {
@@ -39,21 +35,16 @@ export class Checks {
     // The disks come first, since a download could repair them.
     await eventually(() => this.#replicas(), PATIENCE)
     await this.health()
-    const downloads = this.#user.kept.map((stored) => [this.#random.pick(running), stored] as const).values()
-    const download = async () => {
-      for (const [peer, stored] of downloads) await this.#readBack(peer, stored)
-    }
-    await Promise.all(Array.from({ length: DOWNLOADS_AT_ONCE }, download))
-    for (const peer of running) await this.#site(peer)
+    await new Privacy(this.#machines, this.#user, this.#user.backup).checkDuring(this.#readBack())
     if (running.length === members.length) await this.#machines.ctl(this.#random.pick(running), 'verify', '--full')
   }
 
   /** `health` must come to name exactly what is wrong, and must not call anything critical meanwhile. */
   async health(): Promise<void> {
-    const { members, running, aheadMs } = this.#machines
+    const { members, running, nowMs } = this.#machines
     const off = members.filter((peer) => !peer.running)
     const flip = this.#flip
-    const isFlipRecent = flip !== undefined && aheadMs - flip.atMs < 24 * HOUR_MS && flip.peer.running
+    const isFlipRecent = flip !== undefined && nowMs - flip.atMs < 24 * HOUR_MS && flip.peer.running
     const ofMachines = [
       ...off.flatMap(({ name }) => [`${name} is unreachable`, 'If one more voter fails, writes stop']),
       ...(isFlipRecent ? [`${flip.peer.name} has lost blocks`] : []),
@@ -81,7 +72,6 @@ export class Checks {
   /** Flips a bit of the newest backup. A download or `verify` must find it, and the peer must report and repair it. */
   async flipBit(): Promise<void> {
     const [machines, random, { backup }] = [this.#machines, this.#random, this.#user]
-    if (backup === undefined) throw new Error('there is no backup to damage')
     // A peer that has returned this morning may still be fetching the backup.
     for (const peer of machines.running)
       await eventually(async () => damageOf(await storedBlocks({ peer }), backup.cid) === undefined, PATIENCE)
@@ -89,8 +79,8 @@ export class Checks {
     const blocks = await storedBlocks({ peer })
     const block = random.pick([...walk(blocks, backup.cid)].filter((cid) => blocks.get(cid)?.length))
     await flipBit({ peer }, block, random)
-    this.#flip = { peer, atMs: machines.aheadMs }
-    if (random.chance(0.5)) await this.#readBack(peer, backup)
+    this.#flip = { peer, atMs: machines.nowMs }
+    if (random.chance(0.5)) await restoreWithCtl(machines, peer, backup, { by: 'name' })
     else {
       const { code, stdout, stderr } = await machines.tryCtl(peer, ['verify', backup.cid])
       if (code === 0)
@@ -106,7 +96,7 @@ export class Checks {
   /** Names acknowledged content that the running peers have all lost, which may be why a command has failed. */
   async loss(): Promise<string | undefined> {
     const disks = await Promise.all(this.#machines.running.map((peer) => storedBlocks({ peer })))
-    const lost = this.#user.kept.find(({ cid }) => disks.every((blocks) => damageOf(blocks, cid) !== undefined))
+    const lost = this.#user.pinned.find(({ cid }) => disks.every((blocks) => damageOf(blocks, cid) !== undefined))
     return lost && `${lost.name} (${lost.cid}) is not whole on any running peer`
   }
 
@@ -127,7 +117,7 @@ export class Checks {
   /** The pinset has exactly the kept content, and each pin is whole on two disks, and wherever it is allocated. */
   async #replicas(): Promise<void> {
     const pins = (await this.pinset()).filter(({ name }) => name !== SITE_RECORD)
-    const kept = new Set(this.#user.kept.map(({ cid }) => cid))
+    const kept = new Set(this.#user.pinned.map(({ cid }) => cid))
     const pinned = new Set(pins.map(({ cid }) => cid))
     const odd = [...kept, ...pinned].find((cid) => kept.has(cid) !== pinned.has(cid))
     if (odd !== undefined) throw new Error(`the pinset ${kept.has(odd) ? 'lacks' : 'still has'} ${odd}`)
@@ -144,26 +134,32 @@ export class Checks {
     }
   }
 
-  async #readBack(peer: LabPeer, stored: Stored): Promise<void> {
-    const { name, cid, files } = stored
-    const isNewest = this.#user.kept.findLast((other) => other.name === name) === stored
-    const copy = join(this.#machines.home, `copy-${cid}`)
-    await this.#machines.ctl(peer, 'get', isNewest ? name : cid, '-o', copy)
-    const difference = await differenceOf(copy, files)
-    if (difference !== undefined) throw new Error(`${name} (${cid}) reads back wrong from ${peer.name}: ${difference}`)
-    await rm(copy, { recursive: true })
+  /** `get` restores the newest backup and one more item, and the REST API all the others. */
+  async #readBack(): Promise<void> {
+    const [machines, random, { kept, backup, restic }] = [this.#machines, this.#random, this.#user]
+    const chosen = [backup, random.pick(kept)]
+    const downloads = kept.map((stored) => [random.pick(machines.running), stored] as const).values()
+    const download = async () => {
+      for (const [peer, stored] of downloads) {
+        const by = kept.findLast(({ name }) => name === stored.name) === stored ? 'name' : 'cid'
+        if (chosen.includes(stored)) await restoreWithCtl(machines, peer, stored, { by })
+        else await restoreWithTar(machines, peer, stored)
+      }
+    }
+    const sites = machines.running.map((peer) => this.#site(peer))
+    await together(
+      ...Array.from({ length: DOWNLOADS_AT_ONCE }, download),
+      ...sites,
+      ...(restic ? [restic.readBack()] : []),
+    )
   }
 
   async #site(peer: LabPeer): Promise<void> {
-    const port = this.#gateways.get(peer) ?? (await peer.host.namespace.expose(GATEWAY_PORT))
-    this.#gateways.set(peer, port)
+    const [port, headers] = [this.#machines.portsOf(peer).gateway, { host: `blog.localhost:${GATEWAY_PORT}` }]
     for (const [path, data] of this.#user.site?.files ?? []) {
-      const headers = { host: `blog.localhost:${GATEWAY_PORT}` }
-      const signal = AbortSignal.timeout(PATIENCE.timeoutMs)
-      const url = `http://127.0.0.1:${port}/${path.replace('index.html', '')}`
-      const [response] = await once(get(url, { headers, signal, agent: false }), 'response')
-      if (!data.equals(await buffer(response)))
-        throw new Error(`the gateway of ${peer.name} serves a wrong ${path}, with status ${response.statusCode}`)
+      const { status, body } = await send({ port, path: `/${path.replace('index.html', '')}`, headers })
+      if (!data.equals(body))
+        throw new Error(`the gateway of ${peer.name} serves a wrong ${path}, with status ${status}`)
     }
   }
 }

@@ -6,8 +6,14 @@ import type { SeededRandom } from '@cluster/testkit'
 /** The files of a folder by their paths. A single file has the empty path. */
 export type Files = ReadonlyMap<string, Buffer>
 
-/** Each day changes at least this much of the folder. */
+/** Each day changes at least this much of the folder, which both `save` and restic store. */
 export const DAILY_BYTES = 2_000_000
+
+/** The mount point of an external disk in the folder. It has too little of the folder to be missed by its size. */
+export const DISK = 'photos'
+const PHOTOS = 3
+/** The file that others try to read. */
+export const SECRET_FILE = 'passwords'
 
 /** Seeded bytes, faster than `random.bytes`. */
 export const noise = (random: SeededRandom, length: number): Buffer =>
@@ -18,6 +24,8 @@ export function changed(random: SeededRandom, files: Files, earlier: Files | und
   const next = new Map(files)
   next.set('mail/inbox.db', noise(random, DAILY_BYTES + random.int(0, 300_000)))
   next.set('diary', Buffer.concat([files.get('diary') ?? noise(random, 600_000), noise(random, random.int(1, 30_000))]))
+  next.set(SECRET_FILE, Buffer.from(noise(random, 32).toString('hex')))
+  for (let n = 0; n < PHOTOS; n++) if (files.size === 0) next.set(`${DISK}/${n}.jpg`, noise(random, 200_000))
   next.set('.settings', noise(random, random.int(0, 100)))
   for (let edits = random.int(2, 8); edits > 0; edits--) {
     const path = `notes/${random.int(1, 3)}/${random.int(1, 8)}.txt`

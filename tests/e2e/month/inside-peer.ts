@@ -9,6 +9,9 @@ import { runInNewContext } from 'node:vm'
 
 /** Shorter timers keep to real time. They are the timeouts of raft and of calls, whose answers are on their way. */
 const LONG_MS = 10_000
+/** A peer takes a step for a pause, and accepts no token until a task that repeats at this interval has run four times. */
+const TICK_MS = 1_000
+const TICKS_PER_STEP = 5
 /** The other peers get this long to move their clocks, before a timer sends them something with the new time. */
 const OTHERS_MS = 200
 
@@ -21,12 +24,33 @@ performance.now = () => real.monotonic() + aheadMs - aheadAtStartMs
 
 const longTimers = new Map<unknown, { readonly dueAt: number; readonly fire: () => void }>()
 
+/** The timers that their predecessors have set, which no timeout is. */
+const ticks = new Map<unknown, () => void>()
+let isInTick = false
+
+function setTick(run: () => void): NodeJS.Timeout {
+  const fire = () => {
+    clear(timer)
+    isInTick = true
+    try {
+      run()
+    } finally {
+      isInTick = false
+    }
+  }
+  const timer = real.setTimeout(fire, TICK_MS)
+  if (isInTick) ticks.set(timer, fire)
+  return timer
+}
+
 function clear(timer: Parameters<typeof clearTimeout>[0]): void {
+  ticks.delete(timer)
   longTimers.delete(timer)
   real.clearTimeout(timer)
 }
 
 function set(run: (...args: unknown[]) => void, delayMs = 0, ...args: unknown[]): NodeJS.Timeout {
+  if (delayMs === TICK_MS) return setTick(() => run(...args))
   if (!(delayMs >= LONG_MS)) return real.setTimeout(run, delayMs, ...args)
   const fire = () => {
     clear(timer)
@@ -47,6 +71,7 @@ process.on('SIGUSR2', () => {
     const now = performance.now()
     for (const [timer, { dueAt, fire }] of [...longTimers].sort(([, a], [, b]) => a.dueAt - b.dueAt))
       if (dueAt <= now && longTimers.has(timer)) fire()
+    for (let n = 0; n < TICKS_PER_STEP; n++) for (const [timer, fire] of [...ticks]) if (ticks.has(timer)) fire()
     process.stderr.write(`month: ${aheadMs}\n`)
   }, OTHERS_MS)
 })

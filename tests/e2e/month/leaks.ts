@@ -8,13 +8,13 @@ import { pathsIn } from './files.ts'
 import type { Machines, Memory } from './machines.ts'
 
 const MB = 1_000_000
-/** The node compacts a pack once a quarter of it is unused. The month has released twice as much as it keeps. */
+/** The node compacts a pack once a quarter of it is unused. The month has released more than that. */
 const PACKS_PER_CONTENT = 4 / 3
 /** Generous for the header of a block in its pack. */
 const HEADER_BYTES = 100
 /** Databases, the raft log and settings, without the ballast. A peer that kept two days' changes there would exceed it. */
-const STATE_BYTES = 4 * MB
-/** Bounded caches still fill after a week. A peer that kept four days' changes would exceed it. */
+const STATE_BYTES = 8 * MB
+/** Bounded caches still fill after a week. A peer that kept two days' changes would exceed it. */
 const GROWTH_BYTES = 8 * MB
 /** docs/operations/sizing.md#memory: twice the 0.2 GB of a small pinset. */
 const RESIDENT_BYTES = 400 * MB

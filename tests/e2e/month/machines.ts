@@ -1,24 +1,66 @@
 import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { eventually, type Kubo } from '@cluster/testkit'
+import { eventually } from '@cluster/testkit'
 import { LabCluster, type LabPeer } from '../lab/cluster.ts'
 import { IpfsNetwork } from '../lab/ipfs-network.ts'
 import { type CommandResult, type Programs, runCommand } from '../src/command.ts'
 import { LAST_RELEASE, releaseAt } from '../src/releases.ts'
 import { untilAllocatable } from '../src/uploads.ts'
+import { Laptop } from './laptop.ts'
+import { type Neighbours, startNeighbours } from './neighbours.ts'
 import type { Plan } from './plan.ts'
+import { basic, bodyOf, PATIENCE, together } from './requests.ts'
 
 export const HOUR_MS = 3_600_000
-/** Only catches hangs. */
-export const PATIENCE = { timeoutMs: 90_000, intervalMs: 250 }
 /** Together they outlast a metric and its next check, and each is shorter than the interval of the pings. */
 const SHORT_STEPS = 5
 const SHORT_STEP_MS = 11_000
+/** Only catches hangs, even of a command that reads the disk image on a busy machine. */
+const COMMAND_MS = 300_000
 const ROUND_TRIP_MS = 80
+export const REST_PORT = 9094
 export const GATEWAY_PORT = 8090
+const PORTS = { proxy: 9095, pinsvc: 9097, s3: 9099, gateway: GATEWAY_PORT }
 const GATEWAY = {
   'api.gateway': { http_listen_multiaddress: `/ip4/127.0.0.1/tcp/${GATEWAY_PORT}`, serve: 'published' },
+}
+/** docs/operations/s3.md#turn-it-on */
+const S3 = { 'api.s3': { http_listen_multiaddress: `/ip4/127.0.0.1/tcp/${PORTS.s3}` } }
+const PASSWORD = 'a long password'
+export const INCOMPLETE_CODE = 6
+
+/** The account that has the backups. */
+export const OWNER = 'alice'
+export const OTHER = 'bob'
+type Account = typeof OWNER | typeof OTHER
+export type Login = Account | 'operator'
+
+type Ports = Readonly<Record<keyof typeof PORTS | 'rest', number>>
+
+export interface CtlOptions {
+  /** Default: the operator. */
+  readonly as?: Login
+  /** Default: the user's home directory. */
+  readonly home?: string
+  readonly stdin?: string
+}
+
+export interface NewRelease extends Programs {
+  /** The environment of both programs. */
+  readonly env: Readonly<Record<string, string>>
+}
+
+interface Parts {
+  readonly cluster: LabCluster
+  readonly spare: LabPeer
+  readonly home: string
+  readonly laptop: Laptop
+  readonly neighbours: Neighbours
+  readonly ports: ReadonlyMap<LabPeer, Ports>
+  readonly lastRelease: Programs
+  readonly newRelease: NewRelease
+  readonly aheadMs: number
 }
 
 export interface Memory {
@@ -27,67 +69,89 @@ export interface Memory {
   readonly residentBytes: number
 }
 
-export function outputOf(command: readonly string[], peer: LabPeer, { code, stdout, stderr }: CommandResult): string {
-  if (code !== 0) throw new Error(`\`${command.join(' ')}\` on ${peer.name} exited with ${code}: ${stdout}${stderr}`)
+export function outputOf(command: readonly string[], peer: LabPeer, result: CommandResult, expectedCode = 0): string {
+  const { code, stdout, stderr } = result
+  if (code !== expectedCode)
+    throw new Error(`\`${command.join(' ')}\` on ${peer.name} exited with ${code}: ${stdout}${stderr}`)
   return stdout.trim()
 }
 
-/** Three peers with the settings of `init` and a gateway, their clock, and a small IPFS network beside them. */
+async function expose({ host, setup }: LabPeer): Promise<Ports> {
+  const ports = { ...PORTS, rest: setup.ports.rest }
+  for (const name of ['proxy', 'pinsvc', 's3', 'gateway'] as const)
+    ports[name] = await host.namespace.expose(PORTS[name])
+  return ports
+}
+
+/** Three peers with the settings of `init`, a user and a gateway, their clock, and the machines beside them. */
 export class Machines {
   readonly members: LabPeer[]
   /** The user's home directory. */
   readonly home: string
-  /** A node of the network, which is no member. */
-  readonly stranger: Kubo
+  readonly laptop: Laptop
+  readonly neighbours: Neighbours
   readonly cluster: LabCluster
   /** The machine in the cupboard. */
   readonly #spare: LabPeer
-  readonly #newRelease: Programs | undefined
-  #aheadMs = 0
+  readonly #ports: ReadonlyMap<LabPeer, Ports>
+  readonly #newRelease: NewRelease
+  readonly #tokens = new Map<Account, string>()
+  readonly #nodeIds = new Map<LabPeer, string>()
+  #ctl: string
+  #aheadMs: number
   /** The peers that have run since time last passed. */
   #present: readonly LabPeer[] = []
 
-  private constructor(cluster: LabCluster, spare: LabPeer, home: string, stranger: Kubo, newRelease?: Programs) {
+  private constructor({ cluster, spare, home, laptop, neighbours, ports, lastRelease, newRelease, aheadMs }: Parts) {
     this.cluster = cluster
     this.members = cluster.peers.filter((peer) => peer !== spare)
     this.#spare = spare
     this.home = home
-    this.stranger = stranger
+    this.laptop = laptop
+    this.neighbours = neighbours
+    this.#ports = ports
+    this.#ctl = lastRelease.ctl
     this.#newRelease = newRelease
+    this.#aheadMs = aheadMs
   }
 
-  /** Sets the machines up with the last release. `newRelease` defaults to the built programs. */
-  static async create(
-    { far, replaced }: Plan,
-    resources: AsyncDisposableStack,
-    { newRelease, env }: { newRelease?: Programs; env?: Record<string, string> },
-  ): Promise<Machines> {
+  /** Sets the machines up with the last release. */
+  static async create(plan: Plan, resources: AsyncDisposableStack, newRelease: NewRelease): Promise<Machines> {
+    const lastRelease = await releaseAt(LAST_RELEASE)
     const home = await mkdtemp(join(tmpdir(), 'cluster-month-'))
     resources.defer(() => rm(home, { recursive: true, force: true }))
-    await writeFile(join(home, 'clock'), '0')
+    const aheadMs = plan.startMs - Date.now()
+    await writeFile(join(home, 'clock'), `${aheadMs}`)
     const NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} --import=${new URL('inside-peer.ts', import.meta.url)}`
-    const cluster = resources.use(
-      await LabCluster.create({
-        programs: await releaseAt(LAST_RELEASE),
-        env: { ...env, NODE_OPTIONS, MONTH_CLOCK: join(home, 'clock') },
-      }),
-    )
+    const env = { ...newRelease.env, NODE_OPTIONS, MONTH_CLOCK: join(home, 'clock') }
+    const cluster = resources.use(await LabCluster.create({ programs: lastRelease, env }))
     const network = resources.use(new IpfsNetwork(cluster.lab))
-    await network.addKubo('dhtserver')
-    const { kubo } = await network.addKubo('dhtclient')
+    const neighbours = await startNeighbours(cluster.lab, network, resources)
     const add = () => cluster.addPeer(network.nextAddress())
     const [first, , , spare] = [await add(), await add(), await add(), await add()]
     await network.serveNames()
+    const { far, replaced } = plan
     const slow = cluster.peers.filter((peer, index) => index === far || (peer === spare && replaced === far))
     const hosts = slow.map(({ host }) => host)
     await cluster.lab.addLatency(ROUND_TRIP_MS, 0, hosts)
+    const ports = new Map<LabPeer, Ports>()
+    for (const peer of cluster.peers) {
+      ports.set(peer, await expose(peer))
+      peer.setup.headers = { authorization: basic('operator', PASSWORD) }
+    }
     const { routers, bootstrap } = network.settings
     await first.configure({
-      ...GATEWAY,
+      'api.restapi.basic_auth_credentials': { operator: PASSWORD },
+      'cluster.require_credentials': true,
       'ipfs_connector.embedded.routers': routers,
       'ipfs_connector.embedded.bootstrap': bootstrap,
     })
-    return new Machines(cluster, spare, home, kubo, newRelease)
+    const laptop = await Laptop.create(home, join(home, 'Documents'), resources)
+    return new Machines({ cluster, spare, home, laptop, neighbours, ports, lastRelease, newRelease, aheadMs })
+  }
+
+  get documents(): string {
+    return join(this.home, 'Documents')
   }
 
   /** The peer that is never off. */
@@ -99,8 +163,8 @@ export class Machines {
     return this.members.filter(({ running }) => running)
   }
 
-  get aheadMs(): number {
-    return this.#aheadMs
+  get nowMs(): number {
+    return Date.now() + this.#aheadMs
   }
 
   member(index: number): LabPeer {
@@ -109,16 +173,47 @@ export class Machines {
     return peer
   }
 
-  /** Runs the ctl of the peer's release in the home directory, which also has its cache of files. */
-  tryCtl(peer: LabPeer, args: readonly string[], stdin = ''): Promise<CommandResult> {
+  portsOf(peer: LabPeer): Ports {
+    const ports = this.#ports.get(peer)
+    if (ports === undefined) throw new RangeError(`${peer.name} is no machine of the month`)
+    return ports
+  }
+
+  tokenOf(account: Account): string {
+    const token = this.#tokens.get(account)
+    if (token === undefined) throw new RangeError(`${account} has no token yet`)
+    return token
+  }
+
+  headersOf(login: Login): { readonly authorization: string } {
+    return { authorization: login === 'operator' ? basic(login, PASSWORD) : `Bearer ${this.tokenOf(login)}` }
+  }
+
+  /** Where the IPFS nodes of the running peers listen. */
+  swarmAddresses(): Promise<readonly string[]> {
+    const addressOf = async (peer: LabPeer) => {
+      const ask = () => bodyOf({ port: this.portsOf(peer).rest, path: '/id', headers: this.headersOf('operator') })
+      const id = this.#nodeIds.get(peer) ?? JSON.parse(`${await ask()}`).ipfs.id
+      this.#nodeIds.set(peer, id)
+      return `${peer.tcpAddress.replace(/\d+$/, '4001')}/p2p/${id}`
+    }
+    return Promise.all(this.running.map(addressOf))
+  }
+
+  /** Runs ctl in a home directory, which also has its cache of files. Only `save` sees the laptop's mounts. */
+  tryCtl(peer: LabPeer, args: readonly string[], options: CtlOptions = {}): Promise<CommandResult> {
+    const { as = 'operator', home = this.home, stdin = '' } = options
     const clock = encodeURIComponent(`const { now } = Date; Date.now = () => now() + ${this.#aheadMs}`)
     const env = {
-      HOME: this.home,
-      XDG_CACHE_HOME: join(this.home, '.cache'),
+      ...this.#newRelease.env,
+      ...(as === 'operator' ? { CLUSTER_CREDENTIALS: `${as}:${PASSWORD}` } : { IPFS_CLUSTER_TOKEN: this.tokenOf(as) }),
+      HOME: home,
+      XDG_CACHE_HOME: join(home, '.cache'),
       IPFS_CLUSTER_HOST: peer.restUrl,
       NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=data:text/javascript,${clock}`,
     }
-    return runCommand(peer.programs.ctl, args, { env, cwd: this.home, stdin, timeoutMs: PATIENCE.timeoutMs })
+    const enter = args[0] === 'save' ? this.laptop.enter : []
+    return runCommand(this.#ctl, args, { env, cwd: home, enter, stdin, timeoutMs: COMMAND_MS })
   }
 
   isUpgraded(peer: LabPeer): boolean {
@@ -129,8 +224,9 @@ export class Machines {
     return outputOf(args, peer, await this.tryCtl(peer, args))
   }
 
-  /** docs/operations/starting.md */
+  /** docs/operations/starting.md and docs/operations/accounts.md */
   async found(): Promise<void> {
+    await this.#configure(this.steady)
     await this.start(this.steady)
     for (const peer of this.members.slice(1)) await this.#join(peer)
     // Peers learn each other's names from pings, and a machine may be switched off within seconds.
@@ -140,6 +236,10 @@ export class Machines {
         const silent = this.members.find(({ name }) => !pings.includes(name))
         if (silent !== undefined) throw new Error(`${peer.name} has no ping of ${silent.name}: ${pings}`)
       }, PATIENCE)
+    for (const account of [OWNER, OTHER] as const) {
+      await this.ctl(this.steady, 'accounts', 'create', account, '--max-bytes', '10GB')
+      this.#tokens.set(account, await this.ctl(this.steady, 'tokens', 'create', account))
+    }
   }
 
   async start(peer: LabPeer): Promise<void> {
@@ -153,11 +253,21 @@ export class Machines {
     if (code !== 0) throw new Error(`${peer.name} stopped with the exit code ${code}`)
   }
 
-  /** docs/operations/upgrading.md#rolling-upgrade */
+  /** Steps 1 to 3 of CHANGELOG.md#upgrading. */
+  async prepareUpgrade(): Promise<void> {
+    await this.ctl(this.steady, 'backup', 'pins.backup')
+    for (const peer of this.members) {
+      peer.setup.programs = this.#newRelease
+      await this.#service(peer, 'upgrade-check')
+    }
+    this.#ctl = this.#newRelease.ctl
+  }
+
+  /** Step 4. The same restart turns S3 on, whose settings the last release rejects. */
   async upgrade(peer: LabPeer): Promise<void> {
-    peer.setup.programs = this.#newRelease
     await this.#service(peer, 'upgrade-check')
     await this.stop(peer)
+    await this.#configure(peer)
     peer.start()
     await this.#service(peer, 'status', '--wait', '5m')
   }
@@ -183,7 +293,14 @@ export class Machines {
       for (let n = 0; n < SHORT_STEPS; n++) await this.#moveClock(this.#aheadMs + SHORT_STEP_MS)
     await this.#moveClock(end)
     this.#present = this.running
-    await untilAllocatable(this.running, this.running.length)
+    await together(untilAllocatable(this.running, this.running.length), this.#untilTokensWork())
+  }
+
+  /** After a step of the clock, a follower accepts no token until it has heard from the leader. */
+  async #untilTokensWork(): Promise<void> {
+    const headers = this.headersOf(OWNER)
+    for (const peer of this.running)
+      await eventually(() => bodyOf({ port: this.portsOf(peer).rest, path: '/account', headers }), PATIENCE)
   }
 
   async #moveClock(aheadMs: number): Promise<void> {
@@ -215,8 +332,14 @@ export class Machines {
     const token = (await this.ctl(this.steady, 'peers', 'invite')).split(' ').at(-1) ?? ''
     await rm(peer.setup.folder, { recursive: true })
     await this.#service(peer, 'init', '--join', token)
-    await peer.configure(GATEWAY)
+    await this.#configure(peer)
     await this.start(peer)
+  }
+
+  /** The settings that a join does not copy. */
+  #configure(peer: LabPeer): Promise<void> {
+    const peering = { 'ipfs_connector.embedded.peering': [this.neighbours.ownAddress] }
+    return peer.configure({ ...GATEWAY, ...peering, ...(this.isUpgraded(peer) && S3) })
   }
 
   async #service(peer: LabPeer, ...args: readonly string[]): Promise<void> {

@@ -1,9 +1,9 @@
 import { parseArgs } from 'node:util'
 import { runMonth } from './month.ts'
 
-const usage = `Runs thirty days of ordinary use on three real peers. Needs a build, the git history, root and Go.
+const usage = `Runs thirty days of ordinary use on three real peers. Needs a build, the git history, root, Go and restic.
   --seed S        random seed (default: the current time)
-  --mutant NAME   give the peers a bug of \`pnpm sim:cluster\`, or one of mutants.ts`
+  --mutant NAME   give the new release a bug of \`pnpm sim:cluster\`, or one of mutants.ts`
 
 const { values } = parseArgs({
   options: {

@@ -3,15 +3,18 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { errorText } from '@cluster/interface'
-import { SeededRandom } from '@cluster/testkit'
-import { CTL } from '../src/command.ts'
+import { kuboMissing, SeededRandom } from '@cluster/testkit'
+import { labObstacle, missingProgram } from '../lab/namespace.ts'
+import { CTL, SERVICE } from '../src/command.ts'
 import { Checks } from './checks.ts'
 import { checkDisks, checkMemory, type Usage, usageOf } from './leaks.ts'
-import { Machines } from './machines.ts'
+import { Machines, type NewRelease, outputOf } from './machines.ts'
+import { MONTH_MUTANTS } from './mutants.ts'
 import { type Day, type Plan, planOf } from './plan.ts'
+import { restoreImage, restoreOnFreshClient, restoreWithCtl } from './restores.ts'
 import { User } from './user.ts'
 
-/** By then, all seven backups are kept, and the steady peer has run this release for a week or more. */
+/** By then, backups and snapshots are being displaced, and the steady peer has run this release for ten days. */
 const BASELINE_DAY = 14
 /** The grace period, the three hours that a collection may be late, and as much again for a replica that has moved. */
 const QUIET_HALF_DAYS = 5
@@ -22,7 +25,7 @@ const COLLECTION_MS = 10_000
 
 export interface MonthOptions {
   readonly seed: number
-  /** A bug of `mutants.ts` or of the cluster simulation, which the peers get with the upgrade. */
+  /** A bug of `mutants.ts` or of the cluster simulation, which comes with the upgrade. */
   readonly mutant?: string | undefined
   readonly log: (text: string) => void
 }
@@ -33,17 +36,28 @@ export interface MonthFault {
   readonly logs: string
 }
 
+/** Returns the reason why this machine cannot run the month, or undefined if it can. */
+export const monthObstacle = async (): Promise<string | undefined> =>
+  (await labObstacle()) ?? (await missingProgram('restic', 'version')) ?? (await kuboMissing())
+
+function newReleaseOf(mutant: string | undefined): NewRelease {
+  const built = { service: SERVICE, ctl: CTL, env: {} }
+  if (mutant === undefined) return built
+  const program = MONTH_MUTANTS[mutant]?.isInCtl
+    ? { ctl: join(import.meta.dirname, 'mutant-ctl.ts') }
+    : { service: join(import.meta.dirname, '../soak/mutant-service.ts') }
+  return { ...built, ...program, env: { SOAK_MUTANT: mutant } }
+}
+
 /** Runs the month until its first fault (docs/internals/testing.md#the-month). */
 export async function runMonth({ seed, mutant, log }: MonthOptions): Promise<MonthFault | undefined> {
   await using resources = new AsyncDisposableStack()
   const random = new SeededRandom(seed)
   const plan = planOf(random)
-  const newRelease = { service: join(import.meta.dirname, '../soak/mutant-service.ts'), ctl: CTL }
-  const mutation = mutant === undefined ? {} : { newRelease, env: { SOAK_MUTANT: mutant } }
-  const machines = await Machines.create(plan, resources, mutation)
+  const machines = await Machines.create(plan, resources, newReleaseOf(mutant))
   const month = new Month(machines, plan, random, log)
   try {
-    await month.run()
+    await month.run(resources)
     return undefined
   } catch (err) {
     const logs = await mkdtemp(join(tmpdir(), 'cluster-logs-'))
@@ -77,15 +91,18 @@ class Month {
     this.checks = new Checks(machines, this.#user, fork())
   }
 
-  async run(): Promise<void> {
+  async run(resources: AsyncDisposableStack): Promise<void> {
     const [machines, checks] = [this.#machines, this.checks]
     await machines.found()
+    await this.#user.share()
+    await this.#user.saveImage('new')
     let baseline: Usage | undefined
     let yesterday: Day | undefined
     for (const day of this.#plan.days) {
       this.when = `day ${day.number}`
       this.#log(JSON.stringify(day, (_, value) => (value === false ? undefined : value)))
       await this.#morning(day, yesterday)
+      if (day.event === 'upgrade') await this.#user.startRestic(resources)
       await machines.passHours(12)
       await this.#evening(day)
       await machines.passHours(12)
@@ -110,10 +127,11 @@ class Month {
     await checkDisks(machines, await checks.pinset(), this.#log).catch(note)
     if (leaks.length > 0) throw new Error(leaks.join('\n'))
     await checks.afterDay()
+    await restoreOnFreshClient(machines, machines.member(this.#plan.replaced), this.#user)
   }
 
   /** A peer that returns gets no time to catch up before the next one goes. */
-  async #morning({ off, event }: Day, yesterday: Day | undefined): Promise<void> {
+  async #morning({ off, event, savesByDay }: Day, yesterday: Day | undefined): Promise<void> {
     const [machines, user] = [this.#machines, this.#user]
     for (const [index, peer] of machines.members.entries()) {
       if (index === yesterday?.off && index !== off) await machines.start(peer)
@@ -125,25 +143,49 @@ class Month {
     }
     if (yesterday?.removal === 'undone in the morning') await user.undo()
     if (yesterday?.event === 'upgrade') await user.removeNotes()
-    if (event === 'replacement') await machines.replace(this.#plan.replaced)
+    if (event === 'replacement') {
+      await machines.replace(this.#plan.replaced)
+      await restoreImage(machines, machines.member(this.#plan.replaced), user.image)
+    }
     if (event === 'upgrade') await this.#upgrade()
+    if (savesByDay) await user.backUpByDay()
   }
 
-  async #evening({ event, publishes, pinsFromNetwork, removal }: Day): Promise<void> {
+  async #evening({ number, event, publishes, pinsFromNetwork, removal }: Day): Promise<void> {
     const user = this.#user
     if (event === 'flip') await this.checks.flipBit()
     if (publishes) await user.publish()
     if (pinsFromNetwork) await user.pinFromNetwork()
     if (removal !== undefined) await user.remove(this.#removals++ % 3 === 1 ? 'name' : 'cid')
-    await user.backUp()
+    if (event === 'changed image') await this.#saveImage('changed')
+    // The last run ends the schedule, or `health` would miss a backup on the quiet days.
+    const every = number === this.#plan.days.length ? '0' : '1d'
+    const isUpgraded = this.#machines.isUpgraded(this.#machines.steady)
+    await user.backUpAtNight({ isUnmounted: event === 'unmounted disk', every: isUpgraded ? every : undefined })
   }
 
+  async #saveImage(state: 'unchanged' | 'changed'): Promise<void> {
+    await this.#user.saveImage(state)
+    await restoreImage(this.#machines, this.#random.pick(this.#machines.running), this.#user.image)
+  }
+
+  /** CHANGELOG.md#upgrading */
   async #upgrade(): Promise<void> {
-    const { members } = this.#machines
+    const [machines, { members, steady }] = [this.#machines, this.#machines]
+    await machines.prepareUpgrade()
     const first = this.#random.int(0, members.length - 1)
     for (const peer of [...members.slice(first), ...members.slice(0, first)]) {
       const other = this.#random.pick(members.filter((one) => one !== peer))
-      await this.#user.writeDuring(other, this.#machines.upgrade(peer))
+      await this.#user.writeDuring(other, machines.upgrade(peer))
     }
+    // The last release has stored the disk image malformed: docs/operations/upgrading.md#malformed-files.
+    const [{ image }, verify] = [this.#user, ['verify', '--full']]
+    const report = outputOf(verify, steady, await machines.tryCtl(steady, verify), 1)
+    if (!report.includes(`! ${image.cid}`))
+      throw new Error(`verify does not name the malformed ${image.cid}: ${report}`)
+    await restoreWithCtl(machines, steady, image, { by: 'name' })
+    await this.#saveImage('unchanged')
+    await this.checks.health()
+    await machines.ctl(steady, 'finalize-upgrade')
   }
 }

@@ -1,7 +1,32 @@
 import type { Mutant } from '../../../packages/core/test/sim/mutants.ts'
 
-/** Bugs of the embedded node, which the cluster simulation does not run. */
-export const MONTH_MUTANTS: Readonly<Record<string, Mutant>> = {
+/** Bugs that the cluster simulation does not look for. They are in the peers, unless `isInCtl`. */
+export const MONTH_MUTANTS: Readonly<Record<string, Mutant & { readonly isInCtl?: true }>> = {
+  'malformed-root': {
+    bug: 'sizes from 2^31 to 2^32 - 1 are encoded by protons-runtime, as up to release 1.3.0',
+    violates: [],
+    seed: 1,
+    isInCtl: true,
+    edits: [
+      {
+        file: '../../runtime/src/protobuf.ts',
+        right: 'if (bits < 2n ** 32n) out.uint32(Number(bits))\n  else out.uint64(bits)',
+        wrong: 'out.uint64(bits)',
+      },
+    ],
+  },
+  'serves-any-account': {
+    bug: 'an account can download the content of any other',
+    violates: [],
+    seed: 1,
+    edits: [
+      {
+        file: '../../account-service/src/view/view.ts',
+        right: 'if (found.some(isReadable) || ',
+        wrong: 'if (found.length === 0 || found.some(isReadable) || ',
+      },
+    ],
+  },
   'collects-leaves': {
     bug: 'a collection deletes the raw leaves of pins',
     violates: [],

@@ -1,6 +1,8 @@
 import type { SeededRandom } from '@cluster/testkit'
 
 const DAYS = 30
+/** The month spans a new year. Each step of 12 hours is hours away from midnight in UTC, where a day of retention ends. */
+const startOf = (random: SeededRandom): number => Date.UTC(2035, 11, random.int(10, 20), 15)
 
 /** The first of the three machines is never off, so that its process has weeks to leak. */
 export type Spare = 1 | 2
@@ -10,7 +12,9 @@ export interface Day {
   readonly number: number
   /** The machine that is off from morning to morning. */
   readonly off: Spare | undefined
-  readonly event: 'upgrade' | 'replacement' | 'flip' | undefined
+  readonly event: 'upgrade' | 'replacement' | 'flip' | 'unmounted disk' | 'changed image' | undefined
+  /** The user also runs `save` by hand, so that the last versions are not the daily ones. */
+  readonly savesByDay: boolean
   readonly publishes: boolean
   readonly pinsFromNetwork: boolean
   /** An undo follows half a day after its removal: as the night's collections start, or after them. */
@@ -18,6 +22,8 @@ export interface Day {
 }
 
 export interface Plan {
+  /** The first morning. Its date decides where weeks and months end. */
+  readonly startMs: number
   /** The machine with the slow link. */
   readonly far: number
   readonly replaced: Spare
@@ -28,21 +34,18 @@ const REMOVALS = ['undone in the morning', 'undone at night', 'undone in the mor
 
 /** Every seed has every kind of day. The upgrade comes early, so that most days test this release. */
 export function planOf(random: SeededRandom): Plan {
-  const upgrade = random.int(4, 7)
-  const replacement = random.int(upgrade + 2, DAYS - 2)
+  const upgrade = random.int(3, 4)
   const numbers = Array.from({ length: DAYS }, (_, index) => index + 1)
-  const flip = random.pick(numbers.filter((day) => day > upgrade && day < DAYS - 1 && day !== replacement))
-  const events = new Map<number, Day['event']>([
-    [upgrade, 'upgrade'],
-    [replacement, 'replacement'],
-    [flip, 'flip'],
-  ])
+  const events = new Map<number, Day['event']>([[upgrade, 'upgrade']])
+  for (const event of ['replacement', 'flip', 'unmounted disk', 'changed image'] as const)
+    events.set(random.pick(numbers.filter((day) => day > upgrade + 1 && day < DAYS - 1 && !events.has(day))), event)
   const everyFewDays = (first: number) => {
     const days: number[] = []
     for (let day = first; day < DAYS; day += random.int(2, 4)) days.push(day)
     return days
   }
   const [publishing, pinning, removing] = [everyFewDays(1), everyFewDays(1), everyFewDays(2)]
+  const saving = everyFewDays(upgrade + 1).filter((_, index) => index % 3 === 1)
   const days = numbers.map((number): Day => {
     const event = events.get(number)
     const needsAll = event === 'upgrade' || event === 'replacement'
@@ -50,10 +53,11 @@ export function planOf(random: SeededRandom): Plan {
       number,
       event,
       off: needsAll || random.chance(0.1) ? undefined : random.pick(SPARES),
+      savesByDay: saving.includes(number),
       publishes: publishing.includes(number),
       pinsFromNetwork: pinning.includes(number),
       removal: removing.includes(number) ? REMOVALS[removing.indexOf(number) % REMOVALS.length] : undefined,
     }
   })
-  return { far: random.int(0, 2), replaced: random.pick(SPARES), days }
+  return { startMs: startOf(random), far: random.int(0, 2), replaced: random.pick(SPARES), days }
 }

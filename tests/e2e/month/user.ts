@@ -1,29 +1,66 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { SeededRandom } from '@cluster/testkit'
+import { SeededRandom } from '@cluster/testkit'
 import type { LabPeer } from '../lab/cluster.ts'
 import { provideFile } from '../lab/ipfs-network.ts'
-import { changed, type Files, noise, writeChanges } from './files.ts'
-import { type Machines, outputOf } from './machines.ts'
+import { keyIn, type S3Key } from '../src/s3-cluster.ts'
+import { changedImage, type DiskImage, newImage, writeImage } from './disk-image.ts'
+import { changed, DISK, type Files, noise, writeChanges } from './files.ts'
+import { INCOMPLETE_CODE, type Login, type Machines, OTHER, OWNER, outputOf } from './machines.ts'
+import { together } from './requests.ts'
+import { Restic } from './restic.ts'
+import { type Dated, retained } from './retention.ts'
 
 /** Content that the cluster has acknowledged. */
-export interface Stored {
+export interface Pinned {
   readonly name: string
   readonly cid: string
+}
+
+export interface Stored extends Pinned {
+  readonly owner: Login
   readonly files: Files
 }
 
-const KEPT_BACKUPS = 7
+export interface StoredImage extends Pinned {
+  readonly owner: Login
+  readonly image: DiskImage
+}
+
+export interface Night {
+  readonly isUnmounted?: boolean
+  /** The value of `--every`, which release 1.3.0 lacks. */
+  readonly every?: '1d' | '0' | undefined
+}
+
+const IMAGE = 'disk.img'
+/** A version that is this old has just been displaced, unless the calendar keeps it. */
+const DISPLACED_AGE = 8
 const KEPT_SITES = 3
 const FACTORS = [[], ['--replication', '2'], ['--rmin', '2', '--rmax', '3']]
 
-/** Runs the commands of the manual, each of which must succeed, and remembers what the cluster then owes. */
+function known<T>(value: T | undefined, what: string): T {
+  if (value === undefined) throw new Error(`there is no ${what} yet`)
+  return value
+}
+
+/**
+ * Runs the commands of the manual, each of which must succeed, and remembers what the cluster then owes. The backups
+ * belong to an account, and all else to the operator.
+ */
 export class User {
-  /** All versions, oldest first. */
-  readonly #backups: Stored[] = []
+  restic: Restic | undefined
+  /** The S3 key of the other account. */
+  otherKey: S3Key | undefined
+  /** What the folder had at each run of `save`, with its disk. */
+  readonly #folders: Files[] = []
+  /** The versions that are to be kept, oldest first. */
+  #backups: readonly (Stored & Dated)[] = []
   readonly #sites: Stored[] = []
   readonly #datasets = new Set<Stored>()
   #notes: Stored[] = []
+  #flyer: Stored | undefined
+  #image: StoredImage | undefined
   #removed: Stored | undefined
   #count = 0
   readonly #machines: Machines
@@ -34,28 +71,93 @@ export class User {
     this.#random = random
   }
 
+  /** All but the disk image and the objects. */
   get kept(): readonly Stored[] {
-    return [...this.#backups.slice(-KEPT_BACKUPS), ...this.#sites.slice(-KEPT_SITES), ...this.#datasets, ...this.#notes]
+    const flyers = this.#flyer ? [this.#flyer] : []
+    return [...this.#backups, ...this.#sites.slice(-KEPT_SITES), ...this.#datasets, ...this.#notes, ...flyers]
   }
 
-  get backup(): Stored | undefined {
-    return this.#backups.at(-1)
+  get pinned(): readonly Pinned[] {
+    const objects = [...(this.restic?.objects ?? [])].map(([name, { cid }]) => ({ name, cid }))
+    return [...this.kept, ...(this.#image ? [this.#image] : []), ...objects]
+  }
+
+  get backup(): Stored {
+    return known(this.#backups.at(-1), 'backup')
+  }
+
+  get image(): StoredImage {
+    return known(this.#image, 'disk image')
+  }
+
+  get flyer(): Stored {
+    return known(this.#flyer, 'flyer')
   }
 
   get site(): Stored | undefined {
     return this.#sites.at(-1)
   }
 
+  /** docs/operations/s3.md */
+  async startRestic(resources: AsyncDisposableStack): Promise<void> {
+    this.restic = await Restic.create(this.#machines, new SeededRandom(this.#random.int(0, 2 ** 31)), resources)
+    this.otherKey = keyIn(await this.#ctl('tokens', 'create', OTHER, '--s3'))
+  }
+
+  /** Both nightly jobs start at the same time. */
+  async backUpAtNight({ isUnmounted = false, every }: Night): Promise<void> {
+    const { laptop } = this.#machines
+    const all = await this.#work()
+    const files = isUnmounted ? new Map([...all].filter(([path]) => !path.startsWith(`${DISK}/`))) : all
+    if (isUnmounted) await laptop.unmount()
+    const save = this.#save(files, !isUnmounted, every === undefined ? [] : ['--every', every])
+    await together(save, ...(this.restic ? [this.restic.backUp(files)] : []))
+    if (isUnmounted) await laptop.mount()
+  }
+
+  async backUpByDay(): Promise<void> {
+    await this.#save(await this.#work(), true, [])
+  }
+
+  async #work(): Promise<Files> {
+    const { laptop, documents } = this.#machines
+    const before = this.#folders.at(-1) ?? new Map()
+    const files = changed(this.#random, before, this.#folders.at(-DISPLACED_AGE - this.#random.int(0, 1)))
+    await writeChanges(laptop.pathOf(documents), before, files)
+    this.#folders.push(files)
+    return files
+  }
+
   /** docs/operations/nightly-backup.md */
-  async backUp(): Promise<void> {
-    const before = this.backup?.files ?? new Map()
-    const files = changed(this.#random, before, this.#backups.at(-KEPT_BACKUPS - this.#random.int(1, 2))?.files)
-    await writeChanges(join(this.#machines.home, 'Documents'), before, files)
-    // The restored database can be half of the folder, and is gone the next day. Release 1.3.0 does not mind that.
-    const peer = this.#anyPeer()
-    const accept = this.#machines.isUpgraded(peer) ? ['--accept'] : []
-    const cid = await this.#machines.ctl(peer, 'save', '--keep', `${KEPT_BACKUPS}`, ...accept, 'Documents')
-    this.#backups.push({ name: 'Documents', cid, files })
+  async #save(files: Files, isComplete: boolean, flags: readonly string[]): Promise<void> {
+    const { documents, nowMs } = this.#machines
+    const [peer, args] = [this.#anyPeer(), ['save', ...flags, documents]]
+    const result = await this.#machines.tryCtl(peer, args, { as: OWNER })
+    const cid = outputOf(args, peer, result, isComplete ? 0 : INCOMPLETE_CODE)
+    if (!isComplete && !result.stderr.includes(`mounted at "${DISK}"`))
+      throw new Error(`save does not name the unmounted disk: ${result.stderr}`)
+    const date = new Date(new Date(nowMs).setUTCHours(0, 0, 0, 0))
+    this.#backups = retained([...this.#backups, { name: 'Documents', owner: OWNER, cid, files, date, isComplete }])
+  }
+
+  /** Saves the disk image, of which only the last version is kept. */
+  async saveImage(state: 'new' | 'unchanged' | 'changed'): Promise<void> {
+    const path = join(this.#machines.home, IMAGE)
+    let image = state === 'new' ? newImage(this.#random) : this.image.image
+    if (state === 'changed') image = changedImage(this.#random, image)
+    if (state !== 'unchanged') await writeImage(path, image)
+    const [peer, args] = [this.#anyPeer(), ['save', '--keep', '1', path]]
+    const cid = outputOf(args, peer, await this.#machines.tryCtl(peer, args, { as: OWNER }))
+    this.#image = { name: IMAGE, owner: OWNER, cid, image }
+  }
+
+  /** docs/operations/gateway.md */
+  async share(): Promise<void> {
+    const [name, data] = ['flyer.txt', Buffer.from(noise(this.#random, 100).toString('hex'))]
+    await writeFile(join(this.#machines.home, name), data)
+    const link = await this.#ctl('publish', name)
+    const cid = /baf\w+|Qm\w+/.exec(link)?.[0] ?? link
+    this.#flyer = { name, owner: 'operator', cid, files: new Map([['', data]]) }
   }
 
   /** docs/operations/website.md */
@@ -68,18 +170,19 @@ export class User {
     const [peer, args] = [this.#anyPeer(), ['publish', 'site', '--name', 'blog']]
     const result = await this.#machines.tryCtl(peer, args)
     outputOf(args, peer, result)
-    this.#sites.push({ name: 'blog', cid: /"blog" is now (\w+)/.exec(result.stderr)?.[1] ?? result.stderr, files })
+    const cid = /"blog" is now (\w+)/.exec(result.stderr)?.[1] ?? result.stderr
+    this.#sites.push({ name: 'blog', owner: 'operator', cid, files })
   }
 
   /** docs/operations/pins.md#pinning-changing-and-removing. The provider then deletes its copy. */
   async pinFromNetwork(): Promise<void> {
-    const { stranger } = this.#machines
+    const { stranger } = this.#machines.neighbours
     const name = `dataset-${++this.#count}`
-    const { cid, text } = await provideFile(stranger, noise(this.#random, 25_000).toString('hex'))
+    const { cid, text } = await provideFile(stranger.kubo, noise(this.#random, 25_000).toString('hex'))
     await this.#ctl('pin', 'add', '--wait', '--name', name, ...this.#random.pick(FACTORS), cid)
-    this.#datasets.add({ name, cid, files: new Map([['', Buffer.from(text)]]) })
-    await stranger.ipfs('pin', 'rm', cid)
-    await stranger.ipfs('repo', 'gc')
+    this.#datasets.add({ name, owner: 'operator', cid, files: new Map([['', Buffer.from(text)]]) })
+    await stranger.call(`pin/rm?arg=${cid}`)
+    await stranger.call('repo/gc')
   }
 
   /** A removal by CID leaves the content unpinned, and one by name holds it. */
@@ -106,17 +209,20 @@ export class User {
         const name = `note-${this.#notes.length}`
         await writeFile(join(this.#machines.home, name), name)
         const cid = await this.#machines.ctl(peer, 'add', '-Q', '--wait', '--name', name, name)
-        this.#notes.push({ name, cid, files: new Map([['', Buffer.from(name)]]) })
+        this.#notes.push({ name, owner: 'operator', cid, files: new Map([['', Buffer.from(name)]]) })
       }
     }
-    const results = await Promise.allSettled([write(), work.finally(() => (isDone = true))])
-    for (const result of results) if (result.status === 'rejected') throw result.reason
+    await together(
+      write(),
+      work.finally(() => (isDone = true)),
+    )
   }
 
   /** docs/operations/bulk.md */
   async removeNotes(): Promise<void> {
     const [peer, args] = [this.#anyPeer(), ['pin', 'rm', '-']]
-    outputOf(args, peer, await this.#machines.tryCtl(peer, args, this.#notes.map(({ cid }) => `${cid}\n`).join('')))
+    const stdin = this.#notes.map(({ cid }) => `${cid}\n`).join('')
+    outputOf(args, peer, await this.#machines.tryCtl(peer, args, { stdin }))
     this.#notes = []
   }
 

@@ -32,7 +32,8 @@ export async function send(
 }
 
 export async function read(peer: Peer, path: string): Promise<string> {
-  const response = await fetch(`${peer.restUrl}${path}`, { signal: AbortSignal.timeout(TIMEOUT_MS) })
+  const { headers = {} } = peer.setup
+  const response = await fetch(`${peer.restUrl}${path}`, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) })
   const text = await response.text()
   if (!response.ok) throw new Error(`${path} on ${peer.name}: ${response.status} ${text}`)
   return text

@@ -41,6 +41,8 @@ export interface PeerSetup {
   enter?: readonly string[]
   /** The executables to run, if the peer should run another release. */
   programs?: Programs | undefined
+  /** The headers with which helpers read from the REST API, if it requires credentials. */
+  headers?: Record<string, string>
 }
 
 export interface StartOptions {

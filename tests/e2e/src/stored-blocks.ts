@@ -117,7 +117,8 @@ export function* walk(blocks: Blocks, root: string, depth = -1): Generator<strin
   yield key
   const data = blocks.get(key)
   if (data === undefined || depth === 0) return
-  for (const link of linksOf(CID.parse(root), data)) yield* walk(blocks, link.toString(), depth - 1)
+  // The nodes of a sparse file have the same link over and over.
+  for (const link of new Set(linksOf(CID.parse(root), data).map(String))) yield* walk(blocks, link, depth - 1)
 }
 
 /** Many DAGs share blocks, which are hashed only once. */

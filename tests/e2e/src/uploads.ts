@@ -88,9 +88,10 @@ export const onlyOn = ({ id }: Pick<Destination, 'id'>): Partial<AddOptions> => 
 
 /** Resolves once each peer has the metrics of `count` peers, without which it would not allocate to them. */
 export async function untilAllocatable(peers: readonly Peer[], count: number): Promise<void> {
-  for (const { restUrl } of peers)
+  for (const { restUrl, setup } of peers)
     for (const name of ['ping', 'freespace', 'tag:group']) {
-      const metrics = async () => JSON.parse(await (await fetch(`${restUrl}/monitor/metrics/${name}`)).text())
+      const url = `${restUrl}/monitor/metrics/${name}`
+      const metrics = async () => JSON.parse(await (await fetch(url, { headers: setup.headers ?? {} })).text())
       await eventually(async () => (await metrics()).length === count, { timeoutMs: 60_000, intervalMs: 200 })
     }
 }

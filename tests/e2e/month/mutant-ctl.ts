@@ -1,0 +1,9 @@
+#!/usr/bin/env -S node --conditions=@cluster/source
+/** Runs `ipfs-cluster-ctl` from its sources, with the bug that SOAK_MUTANT names. */
+
+import { plant } from '../../../packages/core/test/sim/mutants.ts'
+import { MONTH_MUTANTS } from './mutants.ts'
+
+plant(process.env.SOAK_MUTANT ?? '', MONTH_MUTANTS)
+const { main } = await import('../../../apps/ctl/src/main.ts')
+process.exitCode = await main(process.argv.slice(2))

@@ -1,0 +1,7 @@
+import { expect, it } from 'vitest'
+import { patchedSources } from '../../../packages/core/test/sim/mutants.ts'
+import { MONTH_MUTANTS } from '../month/mutants.ts'
+
+it.for(Object.entries(MONTH_MUTANTS))("the month's mutant %s applies to the current source", ([name, mutant]) => {
+  expect(patchedSources(name, mutant).size).toBeGreaterThan(0)
+})
