@@ -1,5 +1,6 @@
 import type { Peer } from '@cluster/e2e/peer.ts'
 import { cidOf } from '@cluster/e2e/pins.ts'
+import { untilAllocatable } from '@cluster/e2e/uploads.ts'
 import { expect, it } from 'vitest'
 import type { GoMember } from '../src/go-member.ts'
 import { needsGo } from '../src/go-program.ts'
@@ -92,6 +93,7 @@ describeEachGo('%s', (kind) => {
     const go = await cluster.addGo(kind)
     await go.join(ours.address)
     const all = [go, ours]
+    await untilAllocatable([ours], 2)
     for (const from of all) await expectAllFields(cluster, { from, go, all, exact: all })
     await expectOwnReplication(cluster, ours, go)
   })
@@ -124,6 +126,8 @@ describeEachGo('%s', (kind) => {
     const [go] = await cluster.bootstrapGo(kind, 1)
     if (!go) throw new Error('one peer')
     const ours = await cluster.joinOurs(go)
+    // A Go peer's first metrics can take 15 s, and until then another peer takes its place.
+    await untilAllocatable([ours], 2)
     const cid = cidOf('known')
     const options = { 'user-allocations': go.id, 'replication-min': '1', 'replication-max': '1' }
     await cluster.within(20_000, () => pin(ours, cid, options))
