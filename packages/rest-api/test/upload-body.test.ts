@@ -74,6 +74,20 @@ test('an upload that is not read holds at most three batches', async () => {
   expect(read).toBe(25)
 })
 
+test('a block that repeats in later batches is asked about and sent only once', async () => {
+  const asked: string[] = []
+  const { pipe, pass, done } = uploadFromPipe(async (blocks) => {
+    asked.push(...blocks.map(({ cid }) => cid))
+    return blocks.map(({ cid }) => cid)
+  })
+  for (let n = 0; n < 3; n++) await pipe.push(Buffer.alloc(8 * MIB))
+  pipe.close()
+  await done
+  const sent = (await pass(0)).flatMap((part) => (part.type === 'block' ? part.cid : []))
+  expect(sent).toHaveLength(2)
+  expect(asked.filter((cid) => cid === sent[0])).toHaveLength(1)
+})
+
 test('reading ahead gives up on a slow source without losing its data, and a closed input never looks complete', async () => {
   const pipe = new Channel<Uint8Array>(Number.POSITIVE_INFINITY)
   await pipe.push(Buffer.from('a'))

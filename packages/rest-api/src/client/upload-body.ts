@@ -9,9 +9,10 @@ import {
   isClusterError,
   isObject,
 } from '@cluster/interface'
-import { CID_CHARACTERS_MAX } from '@cluster/interface/api'
+import { CID_CHARACTERS_MAX, MISSING_BLOCKS_MAX } from '@cluster/interface/api'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { systemClock, within } from '@cluster/runtime'
+import { lru } from '@cluster/runtime/lru'
 import { UPLOAD_SAMPLE } from '../contract/content-types.ts'
 import { encodeParts, type SentPart } from '../contract/upload-frames.ts'
 import { BlockBuffers } from './block-buffers.ts'
@@ -71,6 +72,8 @@ class UploadBody {
   readonly #clock: Clock
   readonly #batches: UploadBatches<End>
   readonly #newContent: NewContent
+  /** The blocks of earlier batches, which need no second question. A sparse file has the same ones in every batch. */
+  readonly #recent = lru<true>(MISSING_BLOCKS_MAX)
   readonly #buffers = new BlockBuffers()
   /** Has room for one write of small blocks. */
   readonly #scratch = Buffer.allocUnsafeSlow(2 * WRITE_BYTES)
@@ -178,25 +181,32 @@ class UploadBody {
     return isLate
   }
 
-  /** Never rejects: without an answer, the blocks are sent, and the upload reports whatever is wrong. */
   async #answered(batch: Batch<End>): Promise<Answered> {
     const sizes = new Map(blocksOf(batch).map(({ cid, data }) => [cid, data.length]))
-    const asked = [...sizes].map(([cid, size]) => ({ cid, size })).filter(({ cid }) => cid.length <= CID_CHARACTERS_MAX)
+    const repeated = new Set(sizes.keys().filter((cid) => this.#recent.has(cid)))
+    for (const cid of sizes.keys()) this.#recent.set(cid, true)
+    const asked = [...sizes]
+      .map(([cid, size]) => ({ cid, size }))
+      .filter(({ cid }) => !repeated.has(cid) && cid.length <= CID_CHARACTERS_MAX)
+    return { ...batch, present: repeated.union(await this.#presentAmong(asked)) }
+  }
+
+  /** Never rejects: without an answer, the blocks are sent, and the upload reports whatever is wrong. */
+  async #presentAmong(asked: readonly BlockRef[]): Promise<ReadonlySet<CidText>> {
     const bytes = asked.reduce((sum, { size }) => sum + size, 0)
     if (asked.length === 0 || this.#unanswered >= UNANSWERED_MAX || this.#newContent.continuesWith(bytes))
-      return { ...batch, present: new Set() }
+      return new Set()
     this.#isAsking = true
     try {
       const missing = await within(this.#clock, ANSWER_MS, this.#stopped, ({ signal }) => this.#ask(asked, signal))
       this.#unanswered = 0
-      const present = new Set(asked.map(({ cid }) => cid))
-      for (const cid of missing) present.delete(cid)
+      const present = new Set(asked.map(({ cid }) => cid)).difference(new Set(missing))
       this.#newContent.onAnswer({ isAllNew: present.size === 0 })
-      return { ...batch, present }
+      return present
     } catch (err) {
       // The account's rate recovers with time.
       if (!(isObject(err) && err.code === 'RATE_LIMITED')) this.#unanswered++
-      return { ...batch, present: new Set() }
+      return new Set()
     } finally {
       this.#isAsking = false
     }
