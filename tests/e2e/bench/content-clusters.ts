@@ -137,6 +137,9 @@ export async function untilPinned({ peers }: ContentCluster, cids: readonly stri
     const isPinned = async (cid: string) => {
       const [status] = await jsonLines<Status>(`${restUrl}/pins/${cid}?local=true`)
       const [local] = Object.values(status?.peer_map ?? {})
+      // A joining Go peer sometimes cancels a pin, and would repeat it only after twelve minutes.
+      if (local?.error === 'context canceled')
+        await jsonLines(`${restUrl}/pins/${cid}/recover?local=true`, { method: 'POST' })
       if (local?.status !== 'pinned') throw new Error(`${cid} is ${local?.status} at ${restUrl} ${local?.error}`)
     }
     let missing = cids
