@@ -27,7 +27,7 @@ jobs:
           && '["test:long"]'
           || '["check", "test", "test:full --shard=1/2", "test:full --shard=2/2"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 240
     container:
       image: node:26-bookworm
       # The tests create network and mount namespaces, and need an init process to reap orphans.

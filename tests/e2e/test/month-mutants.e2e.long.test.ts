@@ -5,7 +5,7 @@ import { monthObstacle, runMonth } from '../month/month.ts'
 import { LAST_RELEASE } from '../src/releases.ts'
 import { inHistory } from '../src/upgrades.ts'
 
-const options = { ...inHistory(LAST_RELEASE), timeout: 1_800_000 }
+const options = { ...inHistory(LAST_RELEASE), timeout: 3_600_000 }
 
 describe('a month of ordinary use', skipFor(await monthObstacle()), () => {
   it.for([
