@@ -54,6 +54,7 @@ export {
   type VoterProfile,
   type VotersInput,
 } from './core/voters.ts'
+export { assertIntactLog } from './inspect/check.ts'
 export { MemoryState } from './memory-state.ts'
 export { recover } from './node/bootstrap.ts'
 export type { RaftChange } from './node/changes.ts'
@@ -78,7 +79,6 @@ export type {
 export { decideStart, type StartStep } from './start/decide.ts'
 export { type LogAvailability, logAvailabilityOf } from './start/log-availability.ts'
 export { type LogStatus, newerLogStatus } from './start/log-status.ts'
-export { assertIntactLog } from './storage/check.ts'
 export { FileStorage, type FileStorageOptions } from './storage/file-storage.ts'
 export type { FileSystem, OpenFile } from './storage/file-system.ts'
 export { MemoryDisk, MemoryStorage } from './storage/memory-storage.ts'

@@ -6,17 +6,18 @@ import { ByteReader } from '../storage/bytes.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import { LogImage } from '../storage/log-image.ts'
 import { type LogRecord, readRecord } from '../storage/record.ts'
-import { scanSegment, segmentName, sequenceOf } from '../storage/segment.ts'
+import { gapBefore, scanSegment, segmentName, sequenceOf } from '../storage/segment.ts'
 import { openSnapshot } from '../storage/snapshot-files.ts'
 
 export interface Inspection {
   readonly text: string
   /** Whether this line reports corruption that would keep the storage from opening. */
   readonly isDamage: boolean
+  readonly error?: unknown
 }
 
 const info = (text: string): Inspection => ({ text, isDamage: false })
-const damage = (err: unknown): Inspection => ({ text: `  DAMAGED: ${errorText(err)}`, isDamage: true })
+const damage = (error: unknown): Inspection => ({ text: `  DAMAGED: ${errorText(error)}`, isDamage: true, error })
 
 /**
  * Describes the contents of a `FileStorage` directory, line by line. Read-only: a torn write is reported, not removed.
@@ -34,14 +35,18 @@ export async function* inspect(fs: FileSystem, folder: string): AsyncGenerator<I
 }
 
 /** Returns whether the log has any segment file. */
-async function* inspectLog(fs: FileSystem, folder: string, image: LogImage): AsyncGenerator<Inspection, boolean> {
+export async function* inspectLog(
+  fs: FileSystem,
+  folder: string,
+  image: LogImage,
+): AsyncGenerator<Inspection, boolean> {
   const sequences = (await fs.list(folder)).map(sequenceOf).filter((sequence) => sequence !== undefined)
   let firstFrame: number | undefined
   for (const [i, sequence] of sequences.entries()) {
     const name = segmentName(sequence)
     yield info(`segment ${name}`)
-    const expected = (sequences[0] ?? 0) + i
-    if (sequence !== expected) yield damage(new Error(`${segmentName(expected)} is missing`))
+    const gap = gapBefore(folder, sequences, i)
+    if (gap) yield damage(gap)
     const lines: Inspection[] = []
     const isLast = i === sequences.length - 1
     try {

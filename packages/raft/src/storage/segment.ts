@@ -30,16 +30,12 @@ export const sequenceOf = (name: string): number | undefined => {
   return match ? Number(match[1]) : undefined
 }
 
-/** The numbers of the segments among the sorted `names` in `folder`. Throws DATA_DAMAGED if they have a gap. */
-export function sequencesAmong(names: readonly string[], folder: string): readonly number[] {
-  const sequences = names.map(sequenceOf).filter((sequence) => sequence !== undefined)
-  for (const [i, sequence] of sequences.entries()) {
-    const expected = (sequences[0] ?? 0) + i
-    if (sequence === expected) continue
-    const file = join(folder, segmentName(sequence))
-    throw new ClusterError('DATA_DAMAGED', { file, offset: 0, why: `${segmentName(expected)} is missing` })
-  }
-  return sequences
+/** Returns DATA_DAMAGED if a segment is missing before the `i`th of the sorted `sequences` in `folder`. */
+export function gapBefore(folder: string, sequences: readonly number[], i: number): ClusterError | undefined {
+  const [sequence = 0, expected] = [sequences[i], (sequences[0] ?? 0) + i]
+  if (sequence === expected) return undefined
+  const file = join(folder, segmentName(sequence))
+  return new ClusterError('DATA_DAMAGED', { file, offset: 0, why: `${segmentName(expected)} is missing` })
 }
 
 export function encodeSegmentHeader({ version, sequence, salt, size, nodeId }: SegmentHeader): Buffer {

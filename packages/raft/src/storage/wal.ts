@@ -10,10 +10,11 @@ import { LogImage } from './log-image.ts'
 import { type FrameContent, isEmpty, isGroupState, readRecord } from './record.ts'
 import {
   encodeSegmentHeader,
+  gapBefore,
   type SegmentVersion,
   scanSegment,
   segmentName,
-  sequencesAmong,
+  sequenceOf,
   writeZeros,
 } from './segment.ts'
 
@@ -141,9 +142,12 @@ export class Wal {
     const { fs, folder } = this.#options
     const names = await fs.list(folder)
     if (names.includes(SPARE_NAME)) await fs.remove(join(folder, SPARE_NAME))
-    const sequences = sequencesAmong(names, folder)
-    for (const sequence of sequences)
-      await this.#read(join(folder, segmentName(sequence)), sequence, sequence === sequences.at(-1))
+    const sequences = names.map(sequenceOf).filter((sequence) => sequence !== undefined)
+    for (const [i, sequence] of sequences.entries()) {
+      const gap = gapBefore(folder, sequences, i)
+      if (gap) throw gap
+      await this.#read(join(folder, segmentName(sequence)), sequence, i === sequences.length - 1)
+    }
     this.#isNew = sequences.length === 0
     if (this.#isNew) await this.#rotate(1, 2)
   }

@@ -2,12 +2,10 @@ import { join } from 'node:path'
 import { ClusterError, errorText, isClusterError } from '@cluster/interface'
 import { silentLogger } from '@cluster/runtime'
 import { isMissing, readFailed } from '@cluster/runtime/files'
-import { ByteReader } from './bytes.ts'
-import { type FileSystem, nodeFileSystem } from './file-system.ts'
-import { LogImage } from './log-image.ts'
-import { readRecord } from './record.ts'
-import { scanSegment, segmentName, sequencesAmong } from './segment.ts'
-import { SnapshotFiles } from './snapshot-files.ts'
+import { type FileSystem, nodeFileSystem } from '../storage/file-system.ts'
+import { LogImage } from '../storage/log-image.ts'
+import { SnapshotFiles } from '../storage/snapshot-files.ts'
+import { inspectLog } from './inspect.ts'
 
 /**
  * Finds the corruption for which `FileStorage` would not open a directory. Changes nothing, and also works while a node
@@ -23,23 +21,17 @@ export async function assertIntactLog(folder: string, fs: FileSystem = nodeFileS
 
 async function read(fs: FileSystem, folder: string): Promise<undefined> {
   const walFolder = join(folder, 'wal')
-  const sequences = sequencesAmong(await fs.list(walFolder), walFolder)
   const image = new LogImage()
-  let firstFrame: number | undefined
-  const onFrame = (number: number, payload: Buffer) => {
-    for (const reader = new ByteReader(payload); !reader.done;) image.apply(readRecord(reader))
-    firstFrame = number + 1
+  let hasFile = false
+  for await (const { isDamage, error } of inspectLog(fs, walFolder, image)) {
+    if (isDamage) throw error
+    hasFile = true
   }
-  for (const sequence of sequences) {
-    const path = join(walFolder, segmentName(sequence))
-    const file = await fs.open(path, 'read')
-    const isLast = sequence === sequences.at(-1)
-    await scanSegment(file, { path, sequence, isLast, firstFrame, onFrame }).finally(() => file.close())
-  }
+  // Unlike `inspect`, a start opens only the newest snapshot.
   const snapshots = new SnapshotFiles({ folder: join(folder, 'snapshots'), kept: 0, fs, logger: silentLogger })
   const snapshot = await snapshots.newest()
   await snapshot?.close()
-  const gap = image.gapTo(snapshot?.meta, sequences.length > 0)
+  const gap = image.gapTo(snapshot?.meta, hasFile)
   if (gap) throw new ClusterError('DATA_DAMAGED', { file: walFolder, offset: 0, why: gap })
 }
 
