@@ -13,7 +13,7 @@ export interface Attempts {
 }
 
 /** A peer of 1.3.0 names the block only in the message. */
-function missingBlockOf({ missingBlock, code, message }: RestError): string | undefined {
+function blockNamedBy({ missingBlock, code, message }: RestError): string | undefined {
   if (missingBlock !== undefined || (code !== 'BAD_REQUEST' && code !== 'CONTENT_UNAVAILABLE')) return missingBlock
   return / is incomplete: it lacks block (\w+)/.exec(message)?.[1]
 }
@@ -25,7 +25,7 @@ export async function withResends<T>(attempts: Attempts, upload: () => Promise<T
       return await upload()
     } catch (err) {
       if (attempt === ATTEMPTS_MAX) throw err
-      const cid = err instanceof RestError ? missingBlockOf(err) : undefined
+      const cid = err instanceof RestError ? blockNamedBy(err) : undefined
       // A block that is lacking again is not in the input either, as with an incomplete CAR file.
       if (cid !== undefined && !lacked.has(cid) && attempts.prepareResend()) {
         lacked.add(cid)
