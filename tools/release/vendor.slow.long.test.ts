@@ -114,7 +114,10 @@ it.each([
 
 it.each([
   ['@cluster/raft', 'expected a command that installs'],
-  ['npm install @cluster/testkit', '@cluster/testkit is not a library. Fix: choose from @cluster/'],
+  [
+    'npm install @cluster/testkit',
+    '@cluster/testkit is not a library. Fix: choose from @cluster/account-service, @cluster/accounts',
+  ],
   ['npm uninstall @cluster/raft', 'expected a command that installs'],
   ['npm install -w app @cluster/raft', '-w would install into another project'],
   ['npm install -D @cluster/raft', '-D would apply to all'],
