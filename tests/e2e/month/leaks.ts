@@ -13,7 +13,7 @@ const PACKS_PER_CONTENT = 4 / 3
 /** Generous for the header of a block in its pack. */
 const HEADER_BYTES = 100
 /** Databases, the raft log and settings, without the ballast. A peer that kept two days' changes there would exceed it. */
-const STATE_BYTES = 8 * MB
+const STATE_BYTES = 5 * MB
 /** Bounded caches still fill after a week. A peer that kept two days' changes would exceed it. */
 const GROWTH_BYTES = 8 * MB
 /** docs/operations/sizing.md#memory: twice the 0.2 GB of a small pinset. */
