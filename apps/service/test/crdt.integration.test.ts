@@ -1,4 +1,13 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { MemoryLogger } from '@cluster/testkit'
@@ -302,6 +311,7 @@ it('doctor gives a crdt peer no advice about raft, and warns if it trusts nobody
 it.each<[string, (dag: string) => void]>([
   ['corrupt', (dag) => writeFileSync(join(dag, 'CURRENT'), 'garbage')],
   ['lost', (dag) => rmSync(dag, { recursive: true })],
+  ['truncated', (dag) => truncateSync(join(dag, `${globSync('*.log', { cwd: dag })[0]}`), 10)],
 ])('doctor and upgrade-check fail a %s DAG, with which the peer would not start', async (_, damage) => {
   const { init, session, folder, import: importPins } = peer()
   await init()
@@ -312,7 +322,10 @@ it.each<[string, (dag: string) => void]>([
     const upgrade = await Array.fromAsync(upgradeFindings(session))
     return [...state.findings, ...upgrade.filter(({ subject }) => subject === 'data').slice(0, 1)].map(findingLine)
   }
+  const files = () => globSync('crdt/**', { cwd: folder }).toSorted()
+  const before = files()
   expect(await verdicts()).toEqual([expect.stringMatching(/^PASS/), expect.stringMatching(/^PASS/)])
+  expect(files()).toEqual(before)
   damage(join(folder, 'crdt/dag'))
   const failure = expect.stringMatching(/^FAIL.*crdt\/dag.*gets the pins from the other peers/s)
   expect(await verdicts()).toEqual([failure, failure])

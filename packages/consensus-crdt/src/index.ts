@@ -24,8 +24,9 @@
  */
 
 export { watchClusterName } from './cluster-name.ts'
+export { assertCompleteDag, assertIntactDag } from './dag-level.ts'
 export { CrdtFolder } from './folder.ts'
 export type { GossipHost } from './libp2p-transport.ts'
 export { type CrdtOptions, crdtConsensus } from './provider.ts'
 export { type CrdtSettings, crdtInit, crdtSection, crdtSettingsOf } from './section.ts'
-export { assertIntactDag, type CrdtInfo, CrdtState, type CrdtStateOptions, importState } from './state.ts'
+export { type CrdtInfo, CrdtState, type CrdtStateOptions, importState } from './state.ts'

@@ -14,13 +14,14 @@ import {
 } from '@cluster/interface'
 import { parsePeerAddress } from '@cluster/peerstore'
 import type { CrdtContext } from './context.ts'
+import { createDag } from './dag-level.ts'
 import { CrdtFolder } from './folder.ts'
 import { HeadExchange } from './head-exchange.ts'
 import { type GossipHost, Libp2pTransport, type Libp2pTransportDeps } from './libp2p-transport.ts'
 import { Neighbours } from './neighbours.ts'
 import { writeOf } from './records.ts'
 import { type CrdtSettings, defaultCrdtSettings } from './section.ts'
-import { type CrdtInfo, CrdtState, type CrdtStateOptions, createDag } from './state.ts'
+import { type CrdtInfo, CrdtState, type CrdtStateOptions } from './state.ts'
 import { SyncState } from './sync-state.ts'
 
 export interface CrdtOptions {

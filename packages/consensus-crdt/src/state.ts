@@ -1,27 +1,17 @@
 import { randomUUID } from 'node:crypto'
-import { existsSync } from 'node:fs'
 import { type Change, CrdtStore, cidOfNode, dotOf, type Level, type MerkleCrdt, overwrittenBy } from '@cluster/crdt'
 import {
   type AbortOptions,
   type Clock,
   ClusterError,
-  errorText,
   type Logger,
   type Pin,
   type PinWrite,
   type StateJournal,
 } from '@cluster/interface'
-import {
-  damageInOpen,
-  differingKeys,
-  encodePinRecord,
-  levelStores,
-  memoryStores,
-  PinStore,
-  type StateStores,
-} from '@cluster/pinset'
-import { ClassicLevel } from 'classic-level'
+import { differingKeys, encodePinRecord, levelStores, memoryStores, PinStore, type StateStores } from '@cluster/pinset'
 import { MemoryLevel } from 'memory-level'
+import { assertNotBehind, openLevel } from './dag-level.ts'
 import type { CrdtFolder } from './folder.ts'
 import { pinAt, pinWriteOf, writeOf } from './records.ts'
 
@@ -75,9 +65,7 @@ export class CrdtState {
         ...options,
         stores: folder ? levelStores(folder.statePath) : (memory?.stores ?? memoryStores()),
       })
-      const applied = pinset.appliedIndex()
-      if (applied > store.sequence)
-        throw damaged(folder?.dagPath ?? '', `it has ${store.sequence} changes, but the pinset has ${applied}`)
+      assertNotBehind(folder?.dagPath ?? '', store, pinset.appliedIndex())
       const state = new CrdtState(level, store, pinset, logger)
       await state.#catchUp()
       return state
@@ -209,43 +197,3 @@ export function importState(
 
 const isSame = (a: Uint8Array | undefined, b: Uint8Array | undefined): boolean =>
   a !== undefined && b !== undefined && Buffer.compare(a, b) === 0
-
-/** The usual advice is for raft: a crdt peer has no membership to give up, and does not join again. */
-const DAMAGE_FIX =
-  'run `ipfs-cluster-service state cleanup` (the old data is renamed, not deleted) and start this peer again: it gets the pins from the other peers. ' +
-  'If it is the only peer, run `state export --damaged --file pins.json` before the cleanup, and `state import pins.json` after it'
-
-const damaged = (file: string, why: string): ClusterError =>
-  new ClusterError('DATA_DAMAGED', { file, offset: 0, why }, { fix: DAMAGE_FIX })
-
-/** Call this before the ledger of IPFS pins is created, so that a ledger without a DAG proves that the DAG was lost. */
-export async function createDag(folder: CrdtFolder): Promise<void> {
-  if (!folder.hasDag) await (await openLevel(folder)).close()
-}
-
-/** Changes nothing, and also works while a peer uses the directory. Throws DATA_DAMAGED, DISK_FAILED. */
-export async function assertIntactDag(folder: CrdtFolder): Promise<void> {
-  const path = folder.dagPath
-  // LevelDB would skip what it cannot read, and the peer would take the rest for the whole pinset.
-  const damage = await damageInOpen(path)
-  if (damage !== undefined) throw damaged(path, damage)
-  // With a new DAG, the peer would unpin everything that its ledger lists.
-  if (!folder.hasDag && existsSync(folder.ledgerPath)) throw damaged(path, 'it is missing, but this peer has had one')
-}
-
-async function openLevel(folder: CrdtFolder): Promise<Level> {
-  const path = folder.dagPath
-  await folder.create()
-  await assertIntactDag(folder)
-  const level = new ClassicLevel<string, Uint8Array>(path, { valueEncoding: 'view' })
-  try {
-    await level.open()
-    return level
-  } catch (err) {
-    const cause = err instanceof Error && err.cause instanceof Error ? err.cause : err
-    const code = cause instanceof Error && 'code' in cause ? cause.code : undefined
-    if (code === 'LEVEL_LOCKED') throw new ClusterError('LOCKED', { folder: path }, { cause: err })
-    if (code === 'LEVEL_CORRUPTION') throw damaged(path, errorText(cause))
-    throw new ClusterError('DISK_FAILED', { file: path, why: errorText(cause) }, { cause: err })
-  }
-}

@@ -1,13 +1,13 @@
 import { access, constants, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { assertIntactDag } from '@cluster/consensus-crdt'
+import { assertCompleteDag, assertIntactDag } from '@cluster/consensus-crdt'
 import { divergedError, quarantineFiles, type RaftFolder } from '@cluster/core'
 import { secretFingerprint } from '@cluster/host'
 import { ClusterError, errorText, isClusterError } from '@cluster/interface'
 import { parsePeerstore } from '@cluster/peerstore'
 import { assertIntactLog } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
-import { LOCK_FILE, lockFileProblem } from '@cluster/runtime/lock'
+import { holderOfFolder, LOCK_FILE, lockFileProblem } from '@cluster/runtime/lock'
 import type { Session } from '../commands/base-command.ts'
 import { modeOf } from '../config/consensus.ts'
 import { CONFIG_FILE, type LoadedConfig } from '../config/load.ts'
@@ -140,6 +140,8 @@ export async function checkState(
     if (warning !== undefined) return { value: false, findings: [warn('state', warning.text, warning.fix)] }
     if (mode.name === 'raft') return await checkRaftState(mode.folder)
     await assertIntactDag(mode.folder)
+    // A running peer has passed this check at its start.
+    if (holderOfFolder(configFolder) === undefined) await assertCompleteDag(mode.folder)
     const value = await mode.folder.hasContent()
     return { value, findings: [pass('state', value ? `in ${mode.folder.path}` : 'none yet')] }
   } catch (err) {
