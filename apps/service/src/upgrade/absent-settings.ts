@@ -17,7 +17,7 @@ export function absentServe({ config, origins }: UpgradedPeer): Finding | undefi
   return warn(
     'gateway',
     'so far, the gateway serves every pin. After the upgrade it serves only sites and published CIDs, and other links stop working',
-    'set api.gateway.serve to "published", and run the new `ipfs-cluster-ctl publish --stored CID` for each link that must stay. If all pins are public, set it to "all"',
+    'to keep the links, set api.gateway.serve to "all", which serves every pin as before. Unless all pins are public, run `ipfs-cluster-ctl publish --stored CID` for each link once all peers are upgraded, and then set it to "published"',
   )
 }
 
