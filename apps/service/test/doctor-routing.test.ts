@@ -24,6 +24,7 @@ it('names every router with its outcome, and passes while one may work', () => {
 
 it.each<[States, RegExp]>([
   [['unconfirmed'], /^WARN.*router0 has sent nothing but 404.*check the URLs/s],
+  [['failed'], /^WARN.*no router answers.*check the URLs/s],
   [['failed', 'unconfirmed'], /^WARN.*router1 has sent nothing but 404/],
   [['answered', 'unconfirmed'], /^PASS.*router1 has sent nothing but 404/],
 ])('routers %j give %s', (states, line) => {

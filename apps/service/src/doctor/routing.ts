@@ -21,7 +21,7 @@ function routerFindings(routers: readonly RoutingStatus[]): readonly Finding[] {
   if (!haveAllFailed(routers)) return [pass('routers', describe(routers))]
   const other = INITIAL_ROUTERS.find((url) => !routers.some(({ name }) => name.startsWith(url)))
   const change = `add another${other === undefined ? '' : `, such as ${other},`} to ${EMBEDDED}.routers ${RESTART}`
-  const fix = `${NETWORK_FIX}. If the routers are gone, ${change}. A router learns the CIDs that the node searches for`
+  const fix = `check the URLs in ${EMBEDDED}.routers, and ${NETWORK_FIX}. If the routers are gone, ${change}. A router learns the CIDs that the node searches for`
   return [warn('routers', `no router answers: ${describe(routers)}`, fix)]
 }
 
