@@ -51,10 +51,10 @@ The command succeeds once the copies exist, also with --local. It fails if there
 are fewer than the minimum factor. If "every peer" yields a single copy, as when
 one of two peers is off or full, the content stays pinned and the exit code is 6.
 
-An upload above 1 MiB sends only the blocks that the cluster lacks. If it is
-interrupted, run the same command again to resume it: the peers keep its blocks
-for 24 hours, unless they run out of space. Go peers always get all of the
-content.
+An upload above 1 MiB asks which blocks the cluster has, and leaves those out.
+If it is interrupted, run the same command again to resume it: the peers keep
+its blocks for 24 hours, unless they run out of space. Go peers always get all
+of the content.
 
 --replication, or --rmin and --rmax, set how many peers pin the content: -1 means
 every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
