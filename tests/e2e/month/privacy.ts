@@ -4,6 +4,7 @@ import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { sha256 } from 'multiformats/hashes/sha2'
 import type { LabPeer } from '../lab/cluster.ts'
+import type { S3Key } from '../src/s3-cluster.ts'
 import { SECRET_FILE } from './files.ts'
 import { GATEWAY_PORT, type Machines, OTHER, OWNER, REST_PORT } from './machines.ts'
 import type { KuboApi } from './neighbours.ts'
@@ -106,6 +107,7 @@ export class Privacy {
     await together(
       ...attempts,
       assertServed(peer, 'its account', ownAccount),
+      assertServed(peer, 'its account', { port: pinsvc, path: '/pins', headers: other, secret: '"results"' }),
       this.#pages(peer, file),
       this.#pinByCid(peer),
     )
@@ -165,10 +167,12 @@ export class Privacy {
     const [object] = restic?.objects ?? []
     if (restic === undefined || otherKey === undefined || object === undefined) return
     const read = { port: this.#machines.portsOf(peer).s3, path: object[0], secret: object[1].data }
-    const signedBy = (key: typeof otherKey) => ({ ...read, ...signed(read, key, this.#machines.nowMs) })
+    const ownBuckets = { ...read, path: '/', secret: 'ListAllMyBucketsResult' }
+    const signedBy = (key: S3Key, request: Read) => ({ ...request, ...signed(request, key, this.#machines.nowMs) })
     await together(
-      assertServed(peer, 'the owner', signedBy(restic.key)),
-      assertRefused(peer, 'another account', signedBy(otherKey)),
+      assertServed(peer, 'the owner', signedBy(restic.key, read)),
+      assertServed(peer, 'its account', signedBy(otherKey, ownBuckets)),
+      assertRefused(peer, 'another account', signedBy(otherKey, read)),
       assertRefused(peer, 'a stranger', read),
       ...PAGES.map((page) => assertRefused(peer, `the page ${page.origin}`, withHeaders(read, page))),
     )

@@ -10,7 +10,8 @@ import { bodyOf, PATIENCE, together } from './requests.ts'
 import { type S3Object, type S3Relay, signed, startS3Relay } from './s3-relay.ts'
 
 const BUCKET = 'backups'
-const POLICY = ['--keep-daily', '7', '--keep-weekly', '5', '--keep-monthly', '12']
+const DAILY = 7
+const POLICY = ['--keep-daily', `${DAILY}`, '--keep-weekly', '5', '--keep-monthly', '12']
 
 /** Backs the documents up a second time, as in docs/operations/s3.md#restic. */
 export class Restic {
@@ -74,6 +75,7 @@ export class Restic {
     this.#target.peer = peer
     const found: readonly { id: string }[] = JSON.parse(await this.#run(home, 'snapshots', '--no-lock', '--json'))
     const kept = [...this.#snapshots.keys()].filter((id) => this.objects.has(`/${BUCKET}/snapshots/${id}`))
+    if (kept.length < DAILY) throw new Error(`restic has kept only ${kept.length} snapshots`)
     if (`${found.map(({ id }) => id)}` !== `${kept}`)
       throw new Error(`restic lists ${found.length} snapshots, not ${kept}`)
     await together(this.#run(home, 'check', '--no-lock', '--read-data'), ...kept.map((id) => this.#restore(home, id)))
