@@ -111,7 +111,7 @@ groups:
   - name: ipfs-cluster
     rules:
       # The targets that are peers. A target that is down exports nothing, so the rule carries its last result forward.
-      # Go peers and releases before 1.0.0 (format 3) lack ipfscluster_peer_info.
+      # Go peers lack ipfscluster_peer_info.
       - record: instance:ipfscluster:info
         expr: |-
           ipfscluster_peer_info
