@@ -66,9 +66,12 @@ it('moves the blocks of format 1 to packs while they are in use, and frees their
   await repo.close()
   expect(log.lines.map(({ level }) => level)).toEqual(['info', 'info'])
   expect(await packBytes(join(folder, 'repo'))).toBeLessThan(1.01 * bytesOf(ALL))
+  // If a read was using a table during the last compaction, LevelDB deletes that file only later, or when it opens.
+  const reopened = await open(folder)
+  await reopened.repo.close()
+  expect(reopened.log.lines).toEqual([])
   const tables = (await readdir(join(folder, 'repo'))).filter((name) => /\.(ldb|log)$/.test(name))
   for (const name of tables) expect((await stat(join(folder, 'repo', name))).size).toBeLessThan(100_000)
-  expect((await open(folder)).log.lines).toEqual([])
 })
 
 it('collects garbage during the migration', async () => {
