@@ -94,7 +94,11 @@ export class MixedCluster implements AsyncDisposable {
   }
 
   /** Bootstraps a cluster of `count` Go peers. */
-  async bootstrapGo(kind: GoKind, count: number, options: Pick<GoOptions, 'snapshots'> = {}): Promise<GoMember[]> {
+  async bootstrapGo(
+    kind: GoKind,
+    count: number,
+    options: Pick<GoOptions, 'snapshots' | 'claimsIpfs'> = {},
+  ): Promise<GoMember[]> {
     const peers: GoMember[] = []
     for (let i = 0; i < count; i++) peers.push(await this.addGo(kind, options))
     await Promise.all(peers.map((peer) => peer.found(peers)))

@@ -10,6 +10,9 @@ import { call, pin, pinset, type RestPeer, unpin } from '../src/rest.ts'
 
 needsGo()
 
+/** Our peer allocates no pin to a peer that reports no IPFS, if it has another choice. */
+const ALLOCATABLE = { claimsIpfs: true }
+
 /**
  * The pins used in this test, which together cover every stored option. A pin with options comes before a pin without
  * options, to reveal any field that leaks from one pin into the next.
@@ -65,7 +68,7 @@ async function expectAllFields(
   expect(await go.rejected()).toBe(0)
 }
 
-/** Sets the cluster's replication, which the Go peer stores, but does not follow. Our peer needs IPFS, since gopeer has none. */
+/** Sets the cluster's replication, which the Go peer stores, but does not follow. */
 async function expectOwnReplication(cluster: MixedCluster, ours: Peer, go: GoMember): Promise<void> {
   const { code, stdout, stderr } = await ours.ctl('replication', 'set', '1')
   expect([code, `${stdout}${stderr}`]).toEqual([
@@ -90,7 +93,7 @@ describeEachGo('%s', (kind) => {
     await using cluster = await MixedCluster.create({ hasIpfs: true })
     const [ours] = await cluster.bootstrapOurs(1)
     if (!ours) throw new Error('one peer')
-    const go = await cluster.addGo(kind)
+    const go = await cluster.addGo(kind, ALLOCATABLE)
     await go.join(ours.address)
     const all = [go, ours]
     await untilAllocatable([ours], 2)
@@ -123,7 +126,7 @@ describeEachGo('%s', (kind) => {
 
   it('exchanges pin statuses with our peer in both directions', async () => {
     await using cluster = await MixedCluster.create({ hasIpfs: true })
-    const [go] = await cluster.bootstrapGo(kind, 1)
+    const [go] = await cluster.bootstrapGo(kind, 1, ALLOCATABLE)
     if (!go) throw new Error('one peer')
     const ours = await cluster.joinOurs(go)
     // A Go peer's first metrics can take 15 s, and until then another peer takes its place.
