@@ -33,24 +33,34 @@ async function bundleWriter(folder: string): Promise<string> {
   return outfile
 }
 
-/** Returns the lines that the child printed before it was killed. */
-async function runAndKill(writer: string, args: readonly string[], delayMs: number): Promise<readonly string[]> {
+/**
+ * Kills the child `delayMs` after it has finished a number of operations, and returns the names of all that it finished.
+ * With only a delay, a slow disk would leave time for too few of them.
+ */
+async function runAndKill(
+  writer: string,
+  args: readonly string[],
+  { operations, delayMs }: { readonly operations: number; readonly delayMs: number },
+): Promise<readonly string[]> {
   const child: ChildProcess = spawn(process.execPath, [writer, ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
   })
   let printed = ''
   let errorOutput = ''
+  const finished = () => printed.split('\n').slice(1, -1)
   const closed = once(child, 'close')
+  const due = Promise.withResolvers<void>()
+  void due.promise.then(() => setTimeout(() => child.kill('SIGKILL'), delayMs))
   child.stderr?.on('data', (chunk) => {
     errorOutput += chunk
   })
   child.stdout?.on('data', (chunk) => {
-    if (printed === '') setTimeout(() => child.kill('SIGKILL'), delayMs)
     printed += chunk
+    if (finished().length >= operations) due.resolve()
   })
   const [, signal] = await closed
   if (signal !== 'SIGKILL') throw new Error(`the writer exited unexpectedly: ${errorOutput}`)
-  return printed.split('\n').slice(1, -1)
+  return finished()
 }
 
 /** The states that the storage may be in after the child process has reported the steps in `done`. */
@@ -75,7 +85,7 @@ test(`loses no acknowledged write in ${KILLS} kills`, async () => {
     const seed = random.int(0, 2 ** 31)
     const segmentBytes = random.pick([2_000, 20_000, 200_000])
     const args = [folder, String(seed), String(segmentBytes), modelToJson(model)]
-    const done = await runAndKill(writer, args, random.int(0, 40))
+    const done = await runAndKill(writer, args, { operations: random.int(0, 6), delayMs: random.int(0, 40) })
     for (const name of done) seen.set(name, (seen.get(name) ?? 0) + 1)
     const possible = replay(model, seed, done)
     const storage = new FileStorage({ folder, nodeId: 'a', segmentBytes, logger: silentLogger })
