@@ -25,6 +25,13 @@ const depthArgs = (depth: number): string => {
   return depth < 0 ? 'recursive=true' : `recursive=true&max-depth=${depth}`
 }
 
+/**
+ * Under load, Kubo's Bitswap session can stop in the middle of a DAG that its peers hold, while a new session goes on at
+ * once. So a request that has brought new blocks and then stalls for this long is sent again. That walks the DAG from
+ * its root, so the wait grows with the time that the request has been making progress.
+ */
+const resendAfterMs = (progressMs: number): number => Math.max(10_000, 2 * progressMs)
+
 export interface PinCall {
   rpc: KuboRpc
   clock: Clock
@@ -43,17 +50,29 @@ export async function pinAdd(call: PinCall, cids: readonly CidText[], options: P
   const stuck = () => new ClusterError('IPFS_NO_PROGRESS', { cid: cids.join(', '), afterMs: call.pinTimeoutMs })
   using deadline = new Deadline(call.clock, call.pinTimeoutMs, { signal: options.signal, expired: stuck })
   let blocks = 0
-  let done = false
-  for await (const batch of call.rpc.objects(pinAdded, { path, deadline, kind: 'long' })) {
-    for (const event of batch) {
-      if (event.Pins?.length) done = true
-      if (event.Progress == null || event.Progress <= blocks) continue
-      blocks = event.Progress
-      deadline.restart()
-      options.onProgress?.({ blocks, bytes: event.Bytes ?? undefined })
+  const send = async (request: Deadline): Promise<void> => {
+    const sentAt = call.clock.monotonic()
+    let done = false
+    for await (const batch of call.rpc.objects(pinAdded, { path, deadline: request, kind: 'long' })) {
+      for (const event of batch) {
+        if (event.Pins?.length) done = true
+        if (event.Progress == null || event.Progress <= blocks) continue
+        blocks = event.Progress
+        deadline.restart()
+        if (!options.isOffline) request.setLimit(resendAfterMs(call.clock.monotonic() - sentAt))
+        options.onProgress?.({ blocks, bytes: event.Bytes ?? undefined })
+      }
+    }
+    if (!done) throw new ClusterError('IPFS_FAILED', { why: `IPFS ended ${path} without confirming the pin` })
+  }
+  for (;;) {
+    using request = new Deadline(call.clock, 0, { signal: deadline.signal })
+    try {
+      return await send(request)
+    } catch (err) {
+      if (!request.hasPassed) throw err
     }
   }
-  if (!done) throw new ClusterError('IPFS_FAILED', { why: `IPFS ended ${path} without confirming the pin` })
 }
 
 /**

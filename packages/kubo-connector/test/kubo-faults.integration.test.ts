@@ -1,5 +1,6 @@
-import { rawBlock, stream } from '@cluster/connector-kit/testing'
+import { node, rawBlock, stream } from '@cluster/connector-kit/testing'
 import { type Block, type Clock, IpfsPinStatus, type PinProgress, pinOf } from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
 import { eventually, FakeKubo, MemoryLogger, settle, systemClock, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -181,6 +182,40 @@ describe('a pin', () => {
     expect(blocks).toEqual([1, 2])
     await eventually(() => fake.inFlight.get('pin/add') === 0)
     expect(fake.repo.pins.size).toBe(0)
+  })
+
+  it.each([
+    { rootMs: 0, waitMs: 10_000 },
+    { rootMs: 30_000, waitMs: 60_000 },
+  ])('whose root took $rootMs ms is sent again, once, after $waitMs ms without a block', async ({ rootMs, waitMs }) => {
+    const clock = new VirtualClock()
+    const { fake, kubo } = await open(clock)
+    fake.repo.everythingExists = false
+    const child = rawBlock('child')
+    const root = node({ child })
+    const blocks: PinProgress['blocks'][] = []
+    const pin = outcomeOf(kubo.pin(pinOf(root.cid), { onProgress: (progress) => blocks.push(progress.blocks) }))
+    /** The round trip lets a request that was sent before it arrive. */
+    const requestsAfter = async (ms: number) => {
+      await clock.advance(ms)
+      await kubo.id()
+      return fake.counts.get('pin/add')
+    }
+    await eventually(() => fake.inFlight.get('pin/add') === 1)
+    expect(await requestsAfter(rootMs)).toBe(1)
+    fake.repo.put(parseCid(root.cid), root.data)
+    await eventually(() => blocks.length === 1)
+
+    expect(await requestsAfter(waitMs - 1)).toBe(1)
+    await clock.advance(1)
+    await eventually(() => fake.counts.get('pin/add') === 2 && fake.inFlight.get('pin/add') === 1)
+    expect(await requestsAfter(119_999 - waitMs)).toBe(2)
+
+    fake.repo.put(parseCid(child.cid), child.data)
+    await eventually(() => pin.done)
+    expect(pin.error).toBeUndefined()
+    expect(blocks).toEqual([1, 2])
+    expect(fake.repo.pins.get(root.cid)).toBe('recursive')
   })
 
   it('continues as long as blocks arrive', async () => {

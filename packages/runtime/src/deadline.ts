@@ -52,8 +52,9 @@ export class Deadline implements Disposable {
     this.#since = this.#clock.monotonic()
   }
 
-  /** Gives a deadline without a timeout one, which starts now. */
+  /** Sets a new timeout, which starts now. */
   setLimit(ms: number): void {
+    this.#timer?.cancel()
     this.#ms = ms
     this.restart()
     if (!this.#isEnded) this.#arm(ms)
