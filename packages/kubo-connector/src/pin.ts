@@ -1,7 +1,8 @@
-import { type CidText, type Clock, ClusterError, type PinCallOptions } from '@cluster/interface'
+import { type CidText, type Clock, ClusterError, IpfsPinStatus, type PinCallOptions } from '@cluster/interface'
 import { Deadline } from '@cluster/runtime'
 import * as z from 'zod'
 import { NAME } from './names.ts'
+import { pinLsCid } from './pin-ls.ts'
 import type { KuboRpc } from './rpc.ts'
 
 const pinAdded = z.object({
@@ -72,7 +73,20 @@ export async function pinAdd(call: PinCall, cids: readonly CidText[], options: P
     } catch (err) {
       if (!request.hasPassed) throw err
     }
+    // The cancelled request may have completed. Kubo removes an existing pin before it walks the DAG again.
+    if (await arePinned(call, cids, options.depth, deadline.signal)) return
   }
+}
+
+async function arePinned(
+  call: PinCall,
+  cids: readonly CidText[],
+  depth: number,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const wanted = depth === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive
+  for (const cid of cids) if ((await pinLsCid(call.rpc, cid, depth, 0, signal)) !== wanted) return false
+  return true
 }
 
 /**

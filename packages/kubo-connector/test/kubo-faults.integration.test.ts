@@ -218,6 +218,20 @@ describe('a pin', () => {
     expect(fake.repo.pins.get(root.cid)).toBe('recursive')
   })
 
+  it('that has stalled is not sent again if the CID has been pinned meanwhile', async () => {
+    const clock = new VirtualClock()
+    const { fake, kubo } = await open(clock)
+    fake.contents.set(cid, { type: 'missing', afterBlocks: 1 })
+    const blocks: PinProgress['blocks'][] = []
+    const pin = outcomeOf(kubo.pin(pinOf(cid), { onProgress: (progress) => blocks.push(progress.blocks) }))
+    await eventually(() => blocks.length === 1)
+    fake.repo.pins.set(cid, 'recursive')
+    await clock.advance(10_000)
+    await eventually(() => pin.done)
+    expect(pin.error).toBeUndefined()
+    expect(fake.counts.get('pin/add')).toBe(1)
+  })
+
   it('continues as long as blocks arrive', async () => {
     const clock = new VirtualClock()
     const { fake, kubo } = await open(clock)
