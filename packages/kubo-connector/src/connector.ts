@@ -22,7 +22,7 @@ import {
   type GcOptions,
   type IpfsConnector,
   type IpfsId,
-  IpfsPinStatus,
+  type IpfsPinStatus,
   isClusterError,
   type Logger,
   type MultiaddrText,
@@ -54,7 +54,7 @@ import { nameSourceOf, resolved } from './name-source.ts'
 import { NAME, nameOver } from './names.ts'
 import { expectLocal, hasUndecodableBlock, type PinCall, pinAdd, pinUpdate } from './pin.ts'
 import { PinList } from './pin-list.ts'
-import { pinLs, pinLsCid, pinnedAmong, recursiveStatuses } from './pin-ls.ts'
+import { isPinnedAt, pinLs, pinLsCid, pinnedAmong, recursiveStatuses } from './pin-ls.ts'
 import { PinNames } from './pin-names.ts'
 import { Release } from './release.ts'
 import { KuboRpc } from './rpc.ts'
@@ -269,7 +269,7 @@ export class KuboConnector implements IpfsConnector {
     // first CID that is not pinned.
     const timeoutMs = this.#config.ipfs_request_timeout
     const status = await pinLsCid(this.#rpc, cid, depth, timeoutMs, options.signal, { requiresStored: true })
-    return status === (depth === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive)
+    return isPinnedAt(depth, status)
   }
 
   async #usersDirect(cids: readonly CidText[], options: PinLocalOptions): Promise<ReadonlyMap<CidText, string>> {

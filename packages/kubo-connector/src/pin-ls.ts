@@ -50,6 +50,10 @@ export async function pinLsCid(
   return status
 }
 
+/** Whether a status is the one that a pin of this depth needs. */
+export const isPinnedAt = (depth: number, status: IpfsPinStatus): boolean =>
+  status === (depth === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive)
+
 const pathOf = (cids: readonly CidText[]): string => `pin/ls?stream=true&arg=${cids.join('&arg=')}&type=recursive`
 
 /**

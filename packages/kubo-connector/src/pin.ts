@@ -1,8 +1,8 @@
-import { type CidText, type Clock, ClusterError, IpfsPinStatus, type PinCallOptions } from '@cluster/interface'
+import { type CidText, type Clock, ClusterError, type PinCallOptions } from '@cluster/interface'
 import { Deadline } from '@cluster/runtime'
 import * as z from 'zod'
 import { NAME } from './names.ts'
-import { pinLsCid } from './pin-ls.ts'
+import { isPinnedAt, pinLsCid } from './pin-ls.ts'
 import type { KuboRpc } from './rpc.ts'
 
 const pinAdded = z.object({
@@ -84,8 +84,7 @@ async function arePinned(
   depth: number,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const wanted = depth === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive
-  for (const cid of cids) if ((await pinLsCid(call.rpc, cid, depth, 0, signal)) !== wanted) return false
+  for (const cid of cids) if (!isPinnedAt(depth, await pinLsCid(call.rpc, cid, depth, 0, signal))) return false
   return true
 }
 
