@@ -4,6 +4,7 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { addText } from '../src/pins.ts'
 
+// This is a timed test, because `health` rightly reports a peer that other tests keep from answering in time.
 const RUNS = 50
 const UPLOAD_INTERVAL_MS = 200
 
