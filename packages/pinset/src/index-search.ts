@@ -20,8 +20,6 @@ import type { Level } from './stores.ts'
 
 /** Pins per lookup and per chunk of the result. It is small for the same reason as the chunks of a listing. */
 const CHUNK = 50
-/** Records per read of a scan. It can be larger, since most of them are not decoded. */
-const SCAN_CHUNK = 500
 /** Index entries per read, if their pins are not looked up. */
 const KEYS_CHUNK = 1_000
 
@@ -114,7 +112,7 @@ class Search {
   }
 
   scan(gt: Uint8Array): Records {
-    return readRecords(this.#level, { gt, ...this.#view }, SCAN_CHUNK)
+    return readRecords(this.#level, { gt, ...this.#view })
   }
 
   async *candidates(criteria: PinCriteria, gt: Uint8Array): Records {

@@ -21,10 +21,12 @@ export const META_KEY = Uint8Array.of(0)
 export const PINS_END = Uint8Array.of(0xfe)
 
 /**
- * Pins per chunk of a listing. Chunks are small because decoding is fifty times slower right after startup, and several
- * listings may run concurrently. With 200 pins per chunk the event loop stalled for 10 ms, and listings were no faster.
+ * Pins in the first chunk of a listing. It is small because decoding is fifty times slower right after startup, when
+ * 200 pins would stall the event loop for 10 ms.
  */
-const LIST_CHUNK = 50
+const FIRST_CHUNK = 50
+/** Chunks grow to this size. Each read takes an event-loop iteration, and a busy peer has few of those per second. */
+const FULL_CHUNK = 500
 /**
  * When a listing starts at an offset, the keys before it are read and skipped in batches of this size. Reading a key
  * takes a few microseconds.
@@ -60,15 +62,13 @@ export const readMeta = async (level: Level, view: Pick<Range, 'snapshot'> = {})
 type Range = AbstractIteratorOptions<Uint8Array, Uint8Array>
 
 /** Yields records in key order, from one consistent view. */
-export async function* readRecords(
-  level: Level,
-  range: Range,
-  chunk = LIST_CHUNK,
-): AsyncGenerator<readonly Uint8Array[]> {
+export async function* readRecords(level: Level, range: Range): AsyncGenerator<readonly Uint8Array[]> {
   const options = { ...range, lt: PINS_END, highWaterMarkBytes: READ_AHEAD }
   const iterator = level.values(options)
+  let chunk = FIRST_CHUNK
   const read = () => {
     const reading = iterator.nextv(chunk)
+    chunk = Math.min(chunk + FIRST_CHUNK, FULL_CHUNK)
     // Avoid an unhandled rejection. The error is not lost, because the loop below awaits this promise later.
     reading.catch(() => undefined)
     return reading

@@ -96,6 +96,27 @@ test('a request does not wait behind long-running lists', async () => {
   leave()
 })
 
+test('a list gets a share of the time of a busy server', async () => {
+  const api = fakeApi()
+  api.pins = async function* () {
+    yield Array.from({ length: 5_000 }, () => pinOf(CID))
+  }
+  const { port } = await startServer(api)
+  let iterations = 0
+  const work = () => {
+    iterations++
+    for (const end = performance.now() + 20; performance.now() < end;);
+    next = setImmediate(work)
+  }
+  let next = setImmediate(work)
+  const list = await fetch(`http://127.0.0.1:${port}/allocations`)
+    .then((response) => response.text())
+    .finally(() => clearImmediate(next))
+  expect(list.trimEnd().split('\n')).toHaveLength(5_000)
+  // With one chunk per iteration, the list would take over 100.
+  expect(iterations).toBeLessThan(60)
+})
+
 test.each([`/allocations/${CID}`, '/allocations'])(
   'blocked requests for %s do not hold up other requests',
   async (path) => {

@@ -3,7 +3,7 @@ import { get, type IncomingMessage } from 'node:http'
 import { connect } from 'node:net'
 import { ClusterError, type Pin, PinType, pinOf } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { createClient as createBrowserClient } from '../src/client/browser.ts'
 import { createClient } from '../src/client/index.ts'
 import { inOneBuffer, repeated } from './one-buffer.ts'
@@ -36,7 +36,11 @@ const countedPins = (chunks: number) => {
 const request = (port: number, path: string): Promise<IncomingMessage> =>
   new Promise((resolve, reject) => get({ port, path, agent: false }, resolve).on('error', reject))
 
+/** Makes all other work take no time. On a busy server, a list sends several chunks per turn. */
+const asIfIdle = () => vi.spyOn(performance, 'now').mockReturnValue(performance.now())
+
 test('a list is sent in chunks of many records', async () => {
+  using _ = asIfIdle()
   const api = fakeApi()
   const { pins } = countedPins(50)
   api.pins = pins
@@ -54,6 +58,7 @@ test('a list is sent in chunks of many records', async () => {
 test.each([100, 10])(
   'concurrent lists alternate every %i pins, and yield to the event loop in between',
   async (pins) => {
+    using _ = asIfIdle()
     const api = fakeApi()
     let taken = 0
     api.pins = async function* () {

@@ -20,6 +20,8 @@ const IDLE_BURST = 8
 const IDLE_CHECK_MS = 5
 /** If a queue has not started any request for this long, it starts one even though the event loop is busy. */
 const MAX_STALL_MS = 500
+/** The longest time for which a streamed list goes on without yielding. */
+const TURN_MAX_MS = 20
 
 /** Routes that are served from memory. Load balancers and monitoring poll them constantly. */
 const QUICK = new Set(['/id', '/version', '/health', '/health/live', '/health/ready'])
@@ -125,6 +127,9 @@ const QUEUES = [quick, writes, others, uploads, large, selfLimited]
 
 /** Callbacks that resume the streamed responses that are waiting to write their next chunk. */
 const chunks: (() => void)[] = []
+/** When a streamed response last yielded, and until when the one that resumed last may go on. */
+let yieldedAt = 0
+let turnEndsAt = 0
 let isScheduled = false
 let isIdleCheckScheduled = false
 let hasAccepted = false
@@ -140,13 +145,21 @@ const schedule = (): void => {
   setImmediate(dispatch)
 }
 
+const resumeStream = (): void => {
+  const resume = chunks.shift()
+  if (resume === undefined) return
+  const now = performance.now()
+  turnEndsAt = now + Math.min(now - yieldedAt, TURN_MAX_MS)
+  resume()
+}
+
 const dispatch = (): void => {
   isScheduled = false
   // Node accepts only one connection per event-loop iteration. If it just accepted one, more may be pending.
   if (hasAccepted && deferred < ACCEPT_PRIORITY_MAX) deferred++
   else {
     deferred = 0
-    chunks.shift()?.()
+    resumeStream()
     quick.dispatch()
     // While connections are being accepted, start only quick requests. Slower requests would lengthen each event-loop
     // iteration, and so delay the pending connections.
@@ -176,9 +189,16 @@ const scheduleIdleCheck = (): void => {
  */
 export const yieldFairly = (): Promise<void> =>
   new Promise((resolve) => {
+    yieldedAt = performance.now()
     chunks.push(resolve)
     schedule()
   })
+
+/**
+ * Whether a streamed response should yield. Its turn lasts as long as the other work before it, so a busy peer still
+ * gives its lists a share of the time, and an idle one answers new requests at once.
+ */
+export const isTurnOver = (): boolean => performance.now() >= turnEndsAt
 
 const queueOf = ({ method = '', url = '' }: IncomingMessage): RequestQueue => {
   if (QUICK.has(url)) return quick

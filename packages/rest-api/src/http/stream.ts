@@ -5,7 +5,7 @@ import { NDJSON } from '../contract/in-band-error.ts'
 import { sendNothing } from './api-scope.ts'
 import { type ListFormat, listFormatOf, resetConnection } from './list-format.ts'
 import { hijackReply, STREAM_TRAILER, writeError } from './raw-response.ts'
-import { yieldFairly } from './request-scheduler.ts'
+import { isTurnOver, yieldFairly } from './request-scheduler.ts'
 
 /** Chunk size in characters. Writing one chunk per record would take three times as long. */
 const CHUNK = 32 * 1024
@@ -60,12 +60,12 @@ export class LineWriter {
     return this.#pending.length >= CHUNK || this.#lines >= LINES
   }
 
-  /** Writes the chunk, then yields so that other requests and this peer's heartbeats are not starved. */
+  /** Writes the chunk. Yields at the end of its turn, so that other requests and heartbeats are not starved. */
   async flush(): Promise<void> {
     this.#lines = 0
     this.#write()
     if (this.#res.writableNeedDrain) await writable(this.#res, this.#clock)
-    await yieldFairly()
+    if (isTurnOver()) await yieldFairly()
   }
 
   #write(): void {
