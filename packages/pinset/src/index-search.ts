@@ -1,6 +1,5 @@
 import { finderOf, type PinCriteria } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
-import { yieldToEventLoop } from '@cluster/runtime'
 import {
   EMPTY,
   FIRST_SECOND,
@@ -14,12 +13,10 @@ import {
   TIME_BYTES,
   timeKey,
 } from './index-keys.ts'
-import { META_KEY, readRecords } from './pin-level.ts'
+import { chunkSizes, META_KEY, readRecords } from './pin-level.ts'
 import { keyOfRecord, searchableOf, secondsOf } from './pin-record.ts'
 import type { Level } from './stores.ts'
 
-/** Pins per lookup and per chunk of the result. It is small for the same reason as the chunks of a listing. */
-const CHUNK = 50
 /** Index entries per read, if their pins are not looked up. */
 const KEYS_CHUNK = 1_000
 
@@ -54,10 +51,7 @@ export async function* searchRecords(level: Level, options: SearchOptions): Reco
   const search = new Search(level, { snapshot, signal }, limits)
   for await (const records of isIndexComplete ? search.candidates(criteria, gt) : search.scan(gt)) {
     const matching = records.filter(mayMatch)
-    for (let at = 0; at < matching.length; at += CHUNK) {
-      if (at > 0) await yieldToEventLoop()
-      yield matching.slice(at, at + CHUNK)
-    }
+    if (matching.length > 0) yield matching
   }
 }
 
@@ -132,7 +126,7 @@ class Search {
     if (rarest === undefined && isNewest) return yield* this.#newest(times, oldestWanted)
     const range = rarest?.range ?? ranges[0]
     if (range === undefined) return yield* this.scan(gt)
-    for await (const keys of this.#keys(range, CHUNK)) yield await this.#lookUp(keys, TERM_BYTES)
+    for await (const keys of this.#keys(range)) yield await this.#lookUp(keys, TERM_BYTES)
   }
 
   /** The range with the fewest entries, unless all have more than are counted. */
@@ -140,7 +134,7 @@ class Search {
     let rarest: { range: Range; keys: Uint8Array[] } | undefined
     for (const range of ranges) {
       const limit = rarest?.keys.length ?? this.#limits.counted + 1
-      const keys = (await Array.fromAsync(this.#keys({ ...range, limit }, KEYS_CHUNK))).flat()
+      const keys = (await Array.fromAsync(this.#keys({ ...range, limit }, () => KEYS_CHUNK))).flat()
       if (keys.length < limit) rarest = { range, keys }
     }
     return rarest
@@ -156,17 +150,17 @@ class Search {
       .map((key) => textOf(key, TIME_BYTES))
       .filter((cid) => cid > after)
       .sort()
-    for (let at = 0; at < cids.length; at += CHUNK)
-      yield await this.#lookUp(
-        cids.slice(at, at + CHUNK).map((cid) => Buffer.from(cid, 'latin1')),
-        0,
-      )
+    const nextSize = chunkSizes()
+    while (cids.length > 0) {
+      const chunk = cids.splice(0, nextSize()).map((cid) => Buffer.from(cid, 'latin1'))
+      yield await this.#lookUp(chunk, 0)
+    }
   }
 
   /** Yields pins newest first until the caller has enough. If that takes too many, scans for the rest. */
   async *#newest(times: Range, oldestWanted: NonNullable<PinCriteria['oldestWanted']>): Records {
     let walked = 0
-    for await (const keys of this.#keys({ ...times, reverse: true }, CHUNK)) {
+    for await (const keys of this.#keys({ ...times, reverse: true })) {
       const [next = EMPTY] = keys
       const [oldest] = secondsIn({ since: oldestWanted() })
       if (secondsOfKey(next) < oldest) return
@@ -181,9 +175,10 @@ class Search {
     }
   }
 
-  async *#keys(range: Range & { limit?: number; reverse?: boolean }, chunk: number): Records {
+  async *#keys(range: Range & { limit?: number; reverse?: boolean }, nextSize = chunkSizes()): Records {
     await using iterator = this.#level.keys({ ...range, ...this.#view })
-    for (let keys = await iterator.nextv(chunk); keys.length > 0; keys = await iterator.nextv(chunk)) yield keys
+    const read = () => iterator.nextv(nextSize())
+    for (let keys = await read(); keys.length > 0; keys = await read()) yield keys
   }
 
   async #lookUp(keys: readonly Uint8Array[], prefixBytes: number): Promise<readonly Uint8Array[]> {

@@ -61,14 +61,22 @@ export const readMeta = async (level: Level, view: Pick<Range, 'snapshot'> = {})
 
 type Range = AbstractIteratorOptions<Uint8Array, Uint8Array>
 
+/** Returns a function that gives the size of each next chunk of one listing. */
+export function chunkSizes(): () => number {
+  let size = 0
+  return () => {
+    size = Math.min(size + FIRST_CHUNK, FULL_CHUNK)
+    return size
+  }
+}
+
 /** Yields records in key order, from one consistent view. */
 export async function* readRecords(level: Level, range: Range): AsyncGenerator<readonly Uint8Array[]> {
   const options = { ...range, lt: PINS_END, highWaterMarkBytes: READ_AHEAD }
   const iterator = level.values(options)
-  let chunk = FIRST_CHUNK
+  const nextSize = chunkSizes()
   const read = () => {
-    const reading = iterator.nextv(chunk)
-    chunk = Math.min(chunk + FIRST_CHUNK, FULL_CHUNK)
+    const reading = iterator.nextv(nextSize())
     // Avoid an unhandled rejection. The error is not lost, because the loop below awaits this promise later.
     reading.catch(() => undefined)
     return reading
