@@ -15,10 +15,10 @@ export interface BatchedCall<A, R> {
 export type RunBatch<A, R> = (calls: readonly BatchedCall<A, R>[], options: { signal: AbortSignal }) => Promise<void>
 
 /** Makes calls wait for the batch that is running, so that batches grow with the load. */
-export interface OneAtATime {
+export interface OneAtATime<A> {
   readonly clock: Clock
   /** The longest that a batch delays the next, since it may hang. */
-  readonly waitMs: number
+  readonly waitMs: number | ((args: readonly A[]) => number)
 }
 
 /**
@@ -29,13 +29,13 @@ export interface OneAtATime {
 export class Batches<A, R> {
   readonly #max: number
   readonly #run: RunBatch<A, R>
-  readonly #oneAtATime: OneAtATime | undefined
+  readonly #oneAtATime: OneAtATime<A> | undefined
   #queued: Call<A, R>[] = []
   /** Set while the queued calls wait for the running ones. */
   #wait: Timer | undefined
 
   /** `max` is the maximum batch size. */
-  constructor(max: number, run: RunBatch<A, R>, oneAtATime?: OneAtATime) {
+  constructor(max: number, run: RunBatch<A, R>, oneAtATime?: OneAtATime<A>) {
     this.#max = max
     this.#run = run
     this.#oneAtATime = oneAtATime
@@ -60,14 +60,14 @@ export class Batches<A, R> {
     for (let at = 0; at < calls.length; at += this.#max) void this.#start(calls.slice(at, at + this.#max))
   }
 
-  #waitFor(calls: readonly Call<A, R>[], { clock, waitMs }: OneAtATime): void {
+  #waitFor(calls: readonly Call<A, R>[], { clock, waitMs }: OneAtATime<A>): void {
     const end = () => {
       if (this.#wait !== wait) return
       wait.cancel()
       this.#wait = undefined
       setImmediate(() => this.#flush())
     }
-    const wait = clock.schedule(waitMs, end)
+    const wait = clock.schedule(typeof waitMs === 'number' ? waitMs : waitMs(calls.map(({ arg }) => arg)), end)
     this.#wait = wait
     void Promise.allSettled(calls.map(({ outcome }) => outcome.promise)).then(end)
   }

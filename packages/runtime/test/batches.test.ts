@@ -4,7 +4,7 @@ import type { OneAtATime } from '../src/batches.ts'
 import { type BatchedCall, Batches, yieldToEventLoop } from '../src/index.ts'
 
 /** Creates a `Batches` instance whose batches stay pending until the test settles them. */
-function manualBatches(max = 10, oneAtATime?: OneAtATime) {
+function manualBatches(max = 10, oneAtATime?: OneAtATime<unknown>) {
   const started: { calls: readonly BatchedCall<number, string>[]; signal: AbortSignal }[] = []
   const batches = new Batches<number, string>(
     max,

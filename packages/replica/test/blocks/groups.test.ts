@@ -6,12 +6,12 @@ function pendingCalls() {
   const clock = new VirtualClock()
   const groups = uploadGroups(clock)
   const answers: PromiseWithResolvers<string>[] = []
-  const send = () =>
-    groups.call(() => {
-      const answer = Promise.withResolvers<string>()
-      answers.push(answer)
-      return answer.promise
-    })
+  const call = () => {
+    const answer = Promise.withResolvers<string>()
+    answers.push(answer)
+    return answer.promise
+  }
+  const send = (peer = 'a') => groups.call({ peer, send: call })
   const untilStarted = (count: number) => vi.waitFor(() => expect(answers).toHaveLength(count), { interval: 1 })
   return { clock, answers, send, untilStarted }
 }
@@ -28,15 +28,19 @@ it('sends the next group when the last is answered, without any time passing, an
   expect([await first, ...(await next)]).toMatchObject(['first', { reason: 'refused' }, { value: 'third' }])
 })
 
-it('keeps several groups in flight to a distant destination', async () => {
+it('keeps several groups in flight to a distant destination, although another is near', async () => {
   const { clock, answers, send, untilStarted } = pendingCalls()
-  void send()
+  const first = send('near')
   await untilStarted(1)
-  void send()
-  await clock.advance(49)
-  expect(answers).toHaveLength(1)
-  await clock.advance(1)
+  answers[0]?.resolve('quick')
+  await first
+  void send('distant')
   await untilStarted(2)
+  void send('distant')
+  await clock.advance(49)
+  expect(answers).toHaveLength(2)
+  await clock.advance(1)
+  await untilStarted(3)
 })
 
 it('waits longer for a destination that has answered quickly before, and is only busy', async () => {

@@ -78,7 +78,8 @@ export class Destination {
         { ...this.#call, isHashed: this.peer === self },
       )
     }
-    await this.#open(() => (bytesOf(blocks) > SHARED_BYTES ? store() : groups.call(store, this.#call)))
+    const inGroup = () => groups.call({ peer: this.peer, send: store }, this.#call)
+    await this.#open(bytesOf(blocks) > SHARED_BYTES ? store : inGroup)
     if (this.#route === 'stream') await this.#sendToStream(blocks)
   }
 
