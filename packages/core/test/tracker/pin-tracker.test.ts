@@ -1055,6 +1055,19 @@ describe('the sweep', () => {
 describe('statuses', () => {
   beforeEach(() => start())
 
+  it('have a pin once that is removed during the listing', async () => {
+    state.pin(pinOf(a), pinOf(b))
+    await settle()
+    ipfs.failingUnpins.set(a, failure('busy')).set(b, failure('busy'))
+    const listed: string[] = []
+    for await (const infos of tracker.statusAll(0)) {
+      if (listed.length === 0) state.unpin(a, b)
+      await settle()
+      listed.push(...infos.map(({ cid }) => cid))
+    }
+    expect(listed.toSorted()).toEqual([a, b].sort())
+  })
+
   it('are filtered from memory for operations, and from the pinset otherwise', async () => {
     ipfs.failingPins.set(a, failure('no'))
     state.pin(pinOf(a, { name: 'A' }), pinOf(b), { ...pinOf(cidOf('c')), allocations: ['other'] })

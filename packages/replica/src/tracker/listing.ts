@@ -12,6 +12,7 @@ import {
 } from '@cluster/interface'
 import { pinnedHere } from '@cluster/peer-kit'
 import { isPinned, isPinnedRecursively } from '@cluster/peer-kit/ipfs'
+import { CidSet } from '@cluster/pinset'
 import { yieldToEventLoop } from '@cluster/runtime'
 import type { Comparison } from './comparison.ts'
 import type { TrackerDeps } from './deps.ts'
@@ -80,10 +81,19 @@ export async function* listStatuses(
     yield* listOperations(deps, filter, () => true)
     return
   }
-  yield* scanPinset(deps, filter, options)
-  // CIDs that are being unpinned are no longer in the pinset, so list them separately.
-  if ((filter & OPERATION_STATUSES) !== 0 || filter === 0)
-    yield* listOperations(deps, filter, (operation) => operation.target.kind === 'unpin')
+  if (filter !== 0 && (filter & OPERATION_STATUSES) === 0) return yield* scanPinset(deps, filter, options)
+  // CIDs that are being unpinned are no longer in the pinset, so list them separately. But the scan reads a snapshot,
+  // which still has those that are removed meanwhile.
+  const listed = new CidSet()
+  try {
+    for await (const infos of scanPinset(deps, filter, options)) {
+      for (const { cid } of infos) listed.add(cid)
+      yield infos
+    }
+    yield* listOperations(deps, filter, ({ cid, target }) => target.kind === 'unpin' && !listed.has(cid))
+  } finally {
+    listed.clear()
+  }
 }
 
 const IPFS_STATUSES = TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned | TrackerStatus.clusterError
