@@ -50,8 +50,10 @@ function transferTo(peers: readonly PeerId[], terms: Partial<TransferTerms> = {}
     },
   }
   const failureLog = { failed() {}, recovered() {} }
-  const peerSet = { storagePeers: () => PEERS }
-  const deps = { self: 'self', store, remote, failureLog, peerSet, clock: new VirtualClock() }
+  const members = new Set(PEERS)
+  const peerSet = { storagePeers: () => [...members] }
+  const policy = { membershipOf: (peer: PeerId) => (members.has(peer) ? 'member' : 'non-member') }
+  const deps = { self: 'self', store, remote, failureLog, peerSet, policy, clock: new VirtualClock() }
   // The cast is safe: these transfers use nothing else.
   const sender = new BlockSender(deps as unknown as SendDeps, memory)
   const transfer = sender.open(peers, { bytesMax: Infinity, ...terms }, new AbortController().signal)
@@ -66,7 +68,7 @@ function transferTo(peers: readonly PeerId[], terms: Partial<TransferTerms> = {}
   }
   const held = () => sent.filter(({ data }) => data.length > 0).length
   const hasAll = (peer: PeerId) => new Set(read.get(peer)).size === sent.length
-  return { transfer, put, held, hasAll, delays, read, clock: deps.clock }
+  return { transfer, put, held, hasAll, delays, read, members, clock: deps.clock }
 }
 
 test.each([3, 6 * PER_BATCH + 1])('each of %i blocks is freed once all destinations have read it', async (count) => {
@@ -103,6 +105,16 @@ test('the first blocks are kept for a replacement, and freed when the upload end
   await transfer.confirm([])
   await settle()
   expect(held()).toBe(0)
+})
+
+test.each(['b', 'go'])('the removed peer %s gets no further block of an open upload', async (removed) => {
+  const { transfer, put, hasAll, read, members } = transferTo(['a', removed])
+  await put(PER_BATCH)
+  await transfer.flush()
+  members.delete(removed)
+  await put(4 * PER_BATCH)
+  await transfer.flush({ isWhole: true })
+  expect([hasAll('a'), read.get(removed)?.length]).toEqual([true, PER_BATCH])
 })
 
 test('no blocks are kept for a replacement once they are too many', async () => {

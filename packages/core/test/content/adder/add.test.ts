@@ -295,7 +295,7 @@ describe('failures of an add', () => {
     expect(world.first.state.count).toBe(0)
   })
 
-  it('keeps a leaving peer while it receives an upload, and fails if that peer is forcibly removed', async () => {
+  it('keeps a leaving peer while it receives an upload, and replaces it if it is forcibly removed', async () => {
     const options = { ...factors(1), userAllocations: [PEERS[2]] }
     const { promise: rest, resolve: goOn } = Promise.withResolvers<void>()
     async function* slow() {
@@ -303,7 +303,6 @@ describe('failures of an add', () => {
       await rest
     }
     const adding = add(options, { type: 'file', path: 'slow', content: slow() })
-    const outcome = adding.then(() => 'added', String)
     await settle()
     await world.clock.advance(1_000)
     const waiting = world.first.cluster.peerRemoval(PEERS[2])[Symbol.asyncIterator]()
@@ -312,8 +311,12 @@ describe('failures of an add', () => {
     expect(world.members).toContain(PEERS[2])
     await world.run(Array.fromAsync(world.first.cluster.peerRemoval(PEERS[2], { isForced: true })))
     goOn()
-    expect(await outcome).toContain('has left the cluster')
-    expect(world.first.state.count).toBe(0)
+    const root = (await adding).at(-1)?.cid ?? ''
+    const [holder = '', ...others] = world.first.state.pins.get(root)?.allocations ?? []
+    expect(others).toEqual([])
+    // The file has two leaves and a root, of which the removed peer had the first leaf.
+    expect(world.peers.get(holder)?.ipfs.blocks.size).toBe(3)
+    expect(world.peer(2).ipfs.blocks.size).toBe(1)
   })
 
   it('fails if its only peer is forcibly removed while the pin is being written', async () => {

@@ -20,7 +20,7 @@ export interface SendDeps {
   readonly self: PeerId
   readonly store: Store
   readonly remote: Pick<RemotePeers, StoreMethod | 'blockStream' | 'isGo' | 'version'>
-  readonly policy: Pick<ConsensusPolicy, 'distrusts'>
+  readonly policy: Pick<ConsensusPolicy, 'distrusts' | 'membershipOf'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>
   readonly failureLog: FailureLog

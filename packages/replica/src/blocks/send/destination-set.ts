@@ -138,10 +138,15 @@ export class DestinationSet {
     for (const destination of this.all) destination.drop(why)
   }
 
+  /** Drops the peers that may not get any more blocks. A crdt peer that is absent may still return in time. */
+  dropRemoved(): void {
+    for (const { peer } of this.all) if (this.#deps.policy.membershipOf(peer) === 'non-member') this.#dropFormer(peer)
+  }
+
+  /** Drops the peers whose copies do not count. */
   dropFormerMembers(): void {
     const members = this.#deps.peerSet.storagePeers()
-    for (const destination of this.all)
-      if (!members.includes(destination.peer)) destination.drop(new Error(`${destination.peer} has left the cluster`))
+    for (const { peer } of this.all) if (!members.includes(peer)) this.#dropFormer(peer)
   }
 
   /** Throws the reasons of all destinations if none is left. */
@@ -157,6 +162,10 @@ export class DestinationSet {
       { why: `failed to put block on all destinations: ${[...reasons].join('; ')}${note}` },
       { cause: new AggregateError(failures) },
     )
+  }
+
+  #dropFormer(peer: PeerId): void {
+    this.drop(peer, new Error(`${peer} has left the cluster`))
   }
 
   #bestPeers(): readonly PeerId[] {

@@ -327,6 +327,7 @@ export class Transfer {
   }
 
   #runOn(destinations: readonly Destination[], steps: readonly Step[]): Promise<unknown> {
+    this.destinations.dropRemoved()
     const run = async (destination: Destination) => {
       this.#awaited.set(destination, this.#deps.clock.monotonic())
       for (const step of steps) if (isAlive(destination)) await step(destination)
