@@ -295,8 +295,8 @@ describe('failures of an add', () => {
     expect(world.first.state.count).toBe(0)
   })
 
-  it('keeps a leaving peer while it receives an upload, and replaces it if it is forcibly removed', async () => {
-    const options = { ...factors(1), userAllocations: [PEERS[2]] }
+  /** Starts an upload that pauses after its first leaf, until `goOn` is called. */
+  async function pausedAdd(options: Partial<AddOptions>) {
     const { promise: rest, resolve: goOn } = Promise.withResolvers<void>()
     async function* slow() {
       yield new Uint8Array(300_000).fill(1)
@@ -305,6 +305,11 @@ describe('failures of an add', () => {
     const adding = add(options, { type: 'file', path: 'slow', content: slow() })
     await settle()
     await world.clock.advance(1_000)
+    return { adding, goOn }
+  }
+
+  it('keeps a leaving peer while it receives an upload, and replaces it if it is forcibly removed', async () => {
+    const { adding, goOn } = await pausedAdd({ ...factors(1), userAllocations: [PEERS[2]] })
     const waiting = world.first.cluster.peerRemoval(PEERS[2])[Symbol.asyncIterator]()
     await world.run(waiting.next())
     await world.clock.advance(30_000)
@@ -316,6 +321,15 @@ describe('failures of an add', () => {
     expect(others).toEqual([])
     // The file has two leaves and a root, of which the removed peer had the first leaf.
     expect(world.peers.get(holder)?.ipfs.blocks.size).toBe(3)
+    expect(world.peer(2).ipfs.blocks.size).toBe(1)
+  })
+
+  it('fails if a peer is forcibly removed during the upload, and none is left to replace it', async () => {
+    const { adding, goOn } = await pausedAdd(factors(world.members.length))
+    await world.run(Array.fromAsync(world.first.cluster.peerRemoval(PEERS[2], { isForced: true })))
+    goOn()
+    await expect(adding).rejects.toThrow('has left the cluster')
+    expect(world.first.state.count).toBe(0)
     expect(world.peer(2).ipfs.blocks.size).toBe(1)
   })
 
