@@ -1,4 +1,5 @@
 import type { RoutingStatus } from '@cluster/interface'
+import { INITIAL_ROUTERS } from '@cluster/ipfs-connector'
 import { expect, it } from 'vitest'
 import { findingLine } from '../src/doctor/finding.ts'
 import { routingFindings } from '../src/doctor/routing.ts'
@@ -23,12 +24,21 @@ it('names every router with its outcome, and passes while one may work', () => {
 })
 
 it.each<[States, RegExp]>([
+  [['unasked'], /^WARN.*no router is known to work: not asked.*check the URLs/s],
+  [['failed', 'asked'], /^WARN.*no router is known to work.*check the URLs/s],
   [['unconfirmed'], /^WARN.*router0 has sent nothing but 404.*check the URLs/s],
   [['failed'], /^WARN.*no router answers.*check the URLs/s],
   [['failed', 'unconfirmed'], /^WARN.*router1 has sent nothing but 404/],
   [['answered', 'unconfirmed'], /^PASS.*router1 has sent nothing but 404/],
 ])('routers %j give %s', (states, line) => {
   expect(linesOf(statusesOf('router', states))).toEqual([expect.stringMatching(line)])
+})
+
+it('passes the routers of a new configuration before the first search, unless a path was added', () => {
+  const unasked = (name: string): RoutingStatus => ({ kind: 'router', name, state: 'unasked' })
+  expect(linesOf(INITIAL_ROUTERS.map(unasked))).toEqual([expect.stringMatching(/^PASS {2}routers: not asked/)])
+  const withPaths = INITIAL_ROUTERS.map((url) => unasked(`${url}/routing/v1`))
+  expect(linesOf(withPaths)).toEqual([expect.stringMatching(/^WARN.*the node appends \/routing\/v1/)])
 })
 
 it('suggests a router that the node lacks when all have failed', () => {

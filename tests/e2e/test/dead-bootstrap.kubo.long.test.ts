@@ -54,7 +54,7 @@ it(
 
     await start()
     expect(await doctor()).toEqual([
-      `PASS  routers: not asked since the peer started: ${router}`,
+      expect.stringContaining(`WARN  routers: no router is known to work: not asked since the peer started: ${router}`),
       `PASS  bootstrap: not asked since the peer started: ${bootstrap}`,
     ])
     expect(await peer.host.namespace.run('ip', '-4', 'neigh'), 'nobody was contacted').toBe('')

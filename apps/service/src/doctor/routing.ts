@@ -14,7 +14,7 @@ export function routingFindings(statuses: readonly RoutingStatus[] = []): readon
 
 function routerFindings(routers: readonly RoutingStatus[]): readonly Finding[] {
   if (routers.length === 0) return []
-  if (routers.some(({ state }) => state === 'unconfirmed') && !routers.some(({ state }) => state === 'answered')) {
+  if (routers.some(mayHaveWrongPath) && !routers.some(({ state }) => state === 'answered')) {
     const fix = `check the URLs in ${EMBEDDED}.routers: the node appends /routing/v1 to each. If they are right, the warning ends with the first search that finds a provider`
     return [warn('routers', `no router is known to work: ${describe(routers)}`, fix)]
   }
@@ -24,6 +24,10 @@ function routerFindings(routers: readonly RoutingStatus[]): readonly Finding[] {
   const fix = `check the URLs in ${EMBEDDED}.routers, and ${NETWORK_FIX}. If the routers are gone, ${change}. A router learns the CIDs that the node searches for`
   return [warn('routers', `no router answers: ${describe(routers)}`, fix)]
 }
+
+/** Only an answer proves a URL that the operator has chosen. Those that `init` writes need no proof. */
+const mayHaveWrongPath = ({ name, state }: RoutingStatus): boolean =>
+  state === 'unconfirmed' || ((state === 'unasked' || state === 'asked') && !INITIAL_ROUTERS.includes(name))
 
 function dhtFindings(peers: readonly RoutingStatus[], dhts: readonly RoutingStatus[]): readonly Finding[] {
   if (peers.length === 0) return []
