@@ -1,5 +1,5 @@
 // Releases up to 1.3.0 wrote a size or a time from 2^31 to 2^32 - 1 as five arbitrary bytes
-// (docs/reference/data-formats.md#malformed-files). A protobuf decoder takes such bytes for other values and fields.
+// (docs/operations/upgrading.md#malformed-files). A protobuf decoder takes such bytes for other values and fields.
 import type { PBLink } from '@ipld/dag-pb'
 import { varint } from 'multiformats'
 

@@ -35,7 +35,7 @@ export class ReplicationSet extends BaseCommand {
   static override summary = 'set the default replication of all peers'
   static override description = `
 The setting overrides the factors in service.json, also on peers that are off or join
-later. Go peers and older releases keep their own, and are named.
+later. Peers that cannot follow it, such as Go peers, keep their own and are named.
 
   replication set 2 --existing
   replication set 2-3
