@@ -277,7 +277,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }}: The newest scheduled pinset backup is older than 1.5 times `backup_interval`."
-          description: "A peer makes pinset backups only while it is ready. Meanwhile, make one by hand: see docs/operations/backup.md#creating-a-backup."
+          description: "A peer makes pinset backups only while it is ready. Meanwhile, make one by hand: see docs/operations/backup.md#creating-a-pinset-backup."
           runbook_url: docs/operations/runbook.md#clusterbackuptooold
       - alert: ClusterSavesRefused
         expr: |-

@@ -8,7 +8,7 @@ import { getJson, statusOf } from '../src/small-disk.ts'
 import { backupOf, state } from '../src/state.ts'
 import { inTerminal } from '../src/terminal.ts'
 
-/** The procedures of docs/operations/backup.md#restoring-a-backup. */
+/** The procedures of docs/operations/backup.md#restoring-a-pinset-backup. */
 
 it('a restored peer becomes leader despite init_peerset and a stale peer, and former holders keep their pins', async () => {
   await using cluster = await TestCluster.create()

@@ -28,7 +28,7 @@ terminal, the command asks for confirmation. It is safe to repeat.`
     const result = await requireRoute('cannot finalize an upgrade', client.finalizeUpgrade())
     out.value(result, ROUTES.finalizeUpgrade.answer.codec, ({ hasSwitched, backup }) =>
       hasSwitched
-        ? `The cluster now has the latest data format.${backup && ` Backup on the contacted peer: ${backup}`}`
+        ? `The cluster now has the latest data format.${backup && ` Pinset backup on the contacted peer: ${backup}`}`
         : 'The cluster already has the latest data format.',
     )
   }

@@ -1,4 +1,4 @@
-/** The files in a peer's backup directory (docs/reference/backups.md#scheduled-backups). */
+/** The files in a peer's backup directory (docs/reference/backups.md#scheduled-pinset-backups). */
 
 import { createReadStream } from 'node:fs'
 import { readdir } from 'node:fs/promises'

@@ -302,7 +302,7 @@ const TABLE = {
     severity: 'warning',
     delayMinutes: 30,
     meaning: 'The newest scheduled pinset backup is older than 1.5 times `backup_interval`.',
-    fix: 'A peer makes pinset backups only while it is ready. Meanwhile, make one by hand: see docs/operations/backup.md#creating-a-backup.',
+    fix: 'A peer makes pinset backups only while it is ready. Meanwhile, make one by hand: see docs/operations/backup.md#creating-a-pinset-backup.',
     ...onEachPeer(({ name, backup }, now) => {
       if (backup?.lastSuccessMs === undefined) return backup !== undefined && `There is no backup on ${name}`
       const isOverdue = now - backup.lastSuccessMs > 1.5 * backup.intervalMs
