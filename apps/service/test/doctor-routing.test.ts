@@ -37,8 +37,8 @@ it.each<[States, RegExp]>([
 it('passes the routers of a new configuration before the first search, unless a path was added', () => {
   const unasked = (name: string): RoutingStatus => ({ kind: 'router', name, state: 'unasked' })
   expect(linesOf(INITIAL_ROUTERS.map(unasked))).toEqual([expect.stringMatching(/^PASS {2}routers: not asked/)])
-  const withPaths = INITIAL_ROUTERS.map((url) => unasked(`${url}/routing/v1`))
-  expect(linesOf(withPaths)).toEqual([expect.stringMatching(/^WARN.*the node appends \/routing\/v1/)])
+  const withPaths = INITIAL_ROUTERS.map((url) => unasked(`${url}/wrong`))
+  expect(linesOf(withPaths)).toEqual([expect.stringMatching(/^WARN.*check the URLs/)])
 })
 
 it('suggests a router that the node lacks when all have failed', () => {

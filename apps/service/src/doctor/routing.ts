@@ -15,7 +15,7 @@ export function routingFindings(statuses: readonly RoutingStatus[] = []): readon
 function routerFindings(routers: readonly RoutingStatus[]): readonly Finding[] {
   if (routers.length === 0) return []
   if (routers.some(mayHaveWrongPath) && !routers.some(({ state }) => state === 'answered')) {
-    const fix = `check the URLs in ${EMBEDDED}.routers: the node appends /routing/v1 to each. If they are right, the warning ends with the first search that finds a provider`
+    const fix = `check the URLs in ${EMBEDDED}.routers: the node appends /routing/v1 to each. If they are right, nothing is needed: the warning ends once a router answers the search for a pinned CID that no peer has`
     return [warn('routers', `no router is known to work: ${describe(routers)}`, fix)]
   }
   if (!haveAllFailed(routers)) return [pass('routers', describe(routers))]

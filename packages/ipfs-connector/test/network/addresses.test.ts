@@ -129,6 +129,12 @@ it('reads the same providers from JSON and NDJSON, among unknown records and in 
   )
 })
 
+it('takes a null list for an empty one, but refuses JSON without a list', async () => {
+  const parse = (text: string) => Array.fromAsync(parseProviders(chunks(text, 64)))
+  expect(await parse('{"Providers":null}')).toEqual([])
+  await expect(parse('{"status":"ok"}')).rejects.toThrow('not a list of providers')
+})
+
 it.each(['application/json', 'application/x-ndjson'])('refuses an oversized %s response', (type) =>
   expect(Array.fromAsync(parseProviders(chunks(' '.repeat(2 ** 21), 2 ** 16), type))).rejects.toThrow('larger than'),
 )

@@ -75,7 +75,9 @@ export async function* parseProviders(body: AsyncIterable<Uint8Array>, contentTy
 
 async function* listedRecords(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<unknown> {
   const { data } = listSchema.safeParse(jsonOf((await buffer(chunks)).toString()))
-  if (data === undefined) throw new Error('the response is not a list of providers')
+  // An empty list may be null. Without either key, this is another server's JSON.
+  if (data?.Providers === undefined && data?.Peers === undefined)
+    throw new Error('the response is not a list of providers')
   yield* data.Providers ?? data.Peers ?? []
 }
 
