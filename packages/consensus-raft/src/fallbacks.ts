@@ -7,12 +7,16 @@ import {
   type AbortOptions,
   type Clock,
   ClusterError,
+  type CommittedWrite,
   isClusterError,
   type PeerId,
   type PinsetPoint,
 } from '@cluster/interface'
 import { ifSupported } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
+import { jsonOfAccountCommand } from './log/account-command.ts'
+import { traceOf } from './log/trace-context.ts'
+import { itemOf, opOf, peerOf, type Write } from './log/write.ts'
 import type { RaftRemote } from './remote.ts'
 
 const RPC_TIMEOUT_MS = 30_000
@@ -43,6 +47,38 @@ export async function readIndexOf(
   const index = await ifSupported(remote.readIndex(leader, options))
   if (index === undefined) throw new ClusterError('NO_CONSISTENT_READ', { leader })
   return index
+}
+
+/**
+ * Sends a write to a Go leader, or to one of release 2.0.0. Neither checks the term, so the write can be committed at any
+ * later time. Resolves to undefined, having written nothing, if the leader cannot take a batch.
+ */
+export async function writeInAnyTerm(
+  remote: Pick<RaftRemote, 'logPin' | 'logUnpin' | 'logEntries' | 'logCommands' | 'addPeer' | 'rmPeer'>,
+  leader: PeerId,
+  write: Write,
+  options: AbortOptions,
+): Promise<CommittedWrite | undefined> {
+  const committed = (index = 0): CommittedWrite => ({ index, outcomes: [] })
+  switch (write.type) {
+    case 'pin': {
+      const { type, pin, operation } = opOf(write)
+      const given = { ...options, decidedAt: write.decidedAt, trace: traceOf(itemOf(write)), operation }
+      await remote[type === 'pin' ? 'logPin' : 'logUnpin'](leader, pin, given)
+      return committed()
+    }
+    case 'batch': {
+      const index = await remote.logEntries(leader, write.items, options)
+      return index === undefined ? undefined : committed(index)
+    }
+    case 'commands':
+      if (remote.logCommands === undefined)
+        throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'change accounts', capability: 'RPC for that' })
+      return remote.logCommands(leader, write.items.map(jsonOfAccountCommand), options)
+    default:
+      await remote[write.type === 'add-peer' ? 'addPeer' : 'rmPeer'](leader, peerOf(write), options)
+      return committed()
+  }
 }
 
 /** A peer's reply about its vote. Go peers lack the handshake. */

@@ -180,8 +180,26 @@ export interface LogOptions extends WriteOptions {
   readonly trace?: string | undefined
 }
 
+/** A write that a peer sends to the leader. The provider defines the types, and the encoding of their items. */
+export interface ForwardedWrite {
+  readonly type: string
+  readonly items: readonly Uint8Array[]
+  /** The leader throws NOT_LEADER unless it leads in this term (docs/internals/raft.md#writes-take-effect-at-most-once). */
+  readonly term: number
+  /** As in `LogOptions`. */
+  readonly decidedAt?: number | undefined
+}
+
+/** The log index of a write's last entry, and the outcome of each account command. */
+export interface CommittedWrite {
+  readonly index: number
+  readonly outcomes: readonly string[]
+}
+
 /** Handles the `Consensus.*` calls of other peers (docs/internals/go/rpc.md#methods). These calls are never forwarded. */
 export interface ConsensusService {
+  /** Replaces the next six methods, which Go peers and release 2.0.0 call. */
+  write?(write: ForwardedWrite, options?: AbortOptions & { readonly from?: PeerId }): Promise<CommittedWrite>
   logPin(pin: Pin, options?: LogOptions & { readonly from?: PeerId }): Promise<void>
   logUnpin(pin: Pin, options?: LogOptions & { readonly from?: PeerId }): Promise<void>
   /** Commits a batch of writes in the provider's own encoding. Resolves to the log index of the last one. */
@@ -190,7 +208,7 @@ export interface ConsensusService {
   logCommands?(
     commands: readonly string[],
     options?: AbortOptions & { readonly from?: PeerId },
-  ): Promise<{ readonly index: number; readonly outcomes: readonly string[] }>
+  ): Promise<CommittedWrite>
   addPeer(peer: PeerId, options?: AbortOptions): Promise<void>
   rmPeer(peer: PeerId, options?: AbortOptions): Promise<void>
   readIndex(options?: AbortOptions): Promise<number>

@@ -55,8 +55,8 @@ export const ERRORS: ErrorTable = {
     fix: 'retry the write',
   },
   UNKNOWN_OUTCOME: {
-    text: () => 'the leader changed while the write was in flight: it may or may not have been committed',
-    fix: 'check whether the change was applied, or retry the write: repeating a pin request is harmless',
+    text: () => 'the write was sent, but not confirmed: it may or may not have been committed',
+    fix: 'check whether the change was applied, and repeat the request if it was not',
   },
   BUSY: {
     text: ({ queue, limit }) => `the ${queue} queue is full (${limit} entries)`,

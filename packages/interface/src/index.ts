@@ -139,11 +139,13 @@ export {
 export { cidTypoHint, isCommonCid, isCompleteCid, isPathNamespace, PATH_NAMESPACES } from './cid-text.ts'
 export type {
   BatchedWrite,
+  CommittedWrite,
   ConditionalWrites,
   ConsensusProvider,
   ConsensusService,
   ConsensusSession,
   DataFolder,
+  ForwardedWrite,
   LogOptions,
   PeerSet,
   PinsetSync,

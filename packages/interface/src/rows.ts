@@ -31,8 +31,8 @@ export interface AccountLog {
   /** Calls `listener` after rows were written, or with undefined after a snapshot has replaced all of them. */
   onRows(listener: (writes: readonly RowWrite[] | undefined) => void): () => void
   /**
-   * Commits commands in order, and resolves to their outcomes once this peer has applied them. A command may be applied
-   * twice. Throws like `logPin`, and ACCOUNTS_UNSUPPORTED if a member would not understand them.
+   * Commits commands in order, and resolves to their outcomes once this peer has applied them. Each is applied at
+   * most once. Throws like `logPin`, and ACCOUNTS_UNSUPPORTED if a member would not understand them.
    */
   commit(commands: readonly string[], options?: AbortOptions): Promise<readonly string[]>
   /**

@@ -59,7 +59,7 @@ export { MemoryState } from './memory-state.ts'
 export { recover } from './node/bootstrap.ts'
 export type { RaftChange } from './node/changes.ts'
 export type { RaftNodeDeps } from './node/loop.ts'
-export { RaftNode, type RaftNodeOptions } from './node/raft-node.ts'
+export { type ProposeOptions, RaftNode, type RaftNodeOptions } from './node/raft-node.ts'
 export { quorumRefusal } from './node/removing.ts'
 export type {
   ApplyResult,

@@ -11,7 +11,6 @@ export interface ConsensusSettings {
   /** Replaces `waitForLeaderMs` for writes and consistent reads. */
   writeTimeoutMs?: number | undefined
   retryDelayMs: number
-  commitRetries: number
   /** Maximum number of backups of the raft directory. */
   backupsRotate?: number
   /** Sets the cluster's limit on voters; 0 is no limit. If omitted, a new cluster gets 5, and an existing one keeps its own. */
@@ -30,7 +29,6 @@ export const defaultConsensusSettings: ConsensusSettings = {
   raft: {},
   waitForLeaderMs: 15_000,
   retryDelayMs: 200,
-  commitRetries: 1,
 }
 
 /** Maximum tick length. Raft counts time in ticks, so the shortest configured duration should span several ticks. */
@@ -94,10 +92,9 @@ const keys = z.strictObject({
     '`0s`: no timeout.',
   ),
   network_timeout: withoutEffect(positiveDuration.prefault('10s'), 'raft requests always time out after 10 seconds'),
-  commit_retries: about(
+  commit_retries: withoutEffect(
     wholeNumber.prefault(0),
-    'Number of retries for a write after an unrecognized error from the leader, such as one from a Go peer.',
-    'After a lost connection or a leader change, a write is always retried until `write_timeout` expires.',
+    'a write that was certainly not applied is retried until `write_timeout` expires, and no other is retried',
   ),
   commit_retry_delay: about(
     goDuration.prefault(formatGoDuration(defaultConsensusSettings.retryDelayMs)),
@@ -167,7 +164,7 @@ export const raftSection = about(
   'The initial peerset, and the raft settings with which peers agree on the pinset.',
 )
 
-export const raftInit = { commit_retries: defaultConsensusSettings.commitRetries } satisfies z.input<typeof raftSection>
+export const raftInit = { commit_retries: 1 } satisfies z.input<typeof raftSection>
 
 export function consensusSettingsOf(section: z.output<typeof raftSection>): ConsensusSettings {
   const leaderLeaseMs = Math.round(Math.min(LEASE_FACTOR * section.leader_lease_timeout, section.heartbeat_timeout))
@@ -186,7 +183,6 @@ export function consensusSettingsOf(section: z.output<typeof raftSection>): Cons
     waitForLeaderMs: section.wait_for_leader_timeout,
     writeTimeoutMs: section.write_timeout,
     retryDelayMs: section.commit_retry_delay,
-    commitRetries: section.commit_retries,
     backupsRotate: section.backups_rotate,
     maxVoters: section.max_voters,
     neverVote: section.never_vote,

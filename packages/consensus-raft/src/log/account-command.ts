@@ -11,6 +11,11 @@ export function encodeAccountCommand(json: string): Uint8Array {
   return data
 }
 
+/** Makes a command differ from all equal ones, so that its sender can find it in the log. Every release ignores the key. */
+export const withStamp = (json: string, stamp: string): string => `${json.slice(0, -1)},"stamp":"${stamp}"}`
+
+export const jsonOfAccountCommand = (data: Uint8Array): string =>
+  Buffer.from(data.buffer, data.byteOffset, data.length).toString('utf8', 1)
+
 /** Throws if the command is invalid. */
-export const decodeAccountCommand = (data: Uint8Array): Command =>
-  parseCommand(JSON.parse(Buffer.from(data.buffer, data.byteOffset, data.length).toString('utf8', 1)))
+export const decodeAccountCommand = (data: Uint8Array): Command => parseCommand(JSON.parse(jsonOfAccountCommand(data)))

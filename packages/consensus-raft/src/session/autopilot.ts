@@ -2,6 +2,7 @@ import { type AbortOptions, type Clock, ClusterError, isOneOf, type Logger, type
 import {
   HealthTracker,
   nextVoterChange,
+  type ProposeOptions,
   type RaftChange,
   type RaftConfigInput,
   type RaftNode,
@@ -96,7 +97,7 @@ export class Autopilot {
   }
 
   /** Removes a member. If that is the only voter, a non-voter gets a vote first. Rejects like `RaftNode.removeMember`. */
-  async remove(peer: PeerId, options: AbortOptions): Promise<void> {
+  async remove(peer: PeerId, options: ProposeOptions): Promise<void> {
     const { raft } = this.#deps
     const { servers } = raft.status().configuration
     const others = servers.filter(({ id }) => id !== peer)

@@ -24,7 +24,7 @@ interface Write {
  * peer reads a pin and sends back a change, the leader rejects the change if the pin was written in between.
  */
 export class LatestWrites {
-  readonly #raft: Pick<RaftNode, 'status'>
+  readonly #raft: Pick<RaftNode, 'status' | 'isLeader'>
   /** Ordered by last write. */
   readonly #writes = new Map<CidText, Write>()
   /**
@@ -34,7 +34,7 @@ export class LatestWrites {
   #forgotten = 0
   #term = 0
 
-  constructor(raft: Pick<RaftNode, 'status'>) {
+  constructor(raft: Pick<RaftNode, 'status' | 'isLeader'>) {
     this.#raft = raft
   }
 
@@ -66,9 +66,10 @@ export class LatestWrites {
       for (const tracked of all) tracked.index = Math.max(tracked.index, done.index)
       return done
     } catch (err) {
-      // The entries may have been appended despite the error.
-      const { lastIndex } = this.#raft.status()
-      for (const tracked of all) tracked.index = lastIndex
+      // The entries may have been appended despite the error. A node that has stopped has no status, and that error must
+      // not replace an unknown outcome.
+      const lastIndex = this.#raft.isLeader ? this.#raft.status().lastIndex : 0
+      for (const tracked of all) tracked.index = Math.max(tracked.index, lastIndex)
       throw err
     } finally {
       for (const tracked of all) tracked.inFlight--

@@ -21,13 +21,13 @@ export class PartWrites {
    * Queues `write`. Throws PROPOSAL_DROPPED if the stored pin has changed since the caller read it, in which case the
    * caller must recompute the write. Aborting the signal does not cancel the write.
    */
-  async run(pin: Pin, write: () => Promise<void>, { signal }: AbortOptions): Promise<void> {
+  async run<T>(pin: Pin, write: () => Promise<T>, { signal }: AbortOptions): Promise<T> {
     signal?.throwIfAborted()
     const queued = this.#last.then(async () => {
       // Ensures that all writes of earlier leaders are applied.
       await this.#raft.readIndex()
       if (!isUpToDate(pin, await this.#state.get(pin.cid))) throw new ClusterError('PROPOSAL_DROPPED', {})
-      await write()
+      return write()
     })
     // An error is reported only to the caller of this write. The next write waits for this one to finish, and ignores
     // its outcome.
@@ -36,7 +36,7 @@ export class PartWrites {
     const onAbort = () => reject(new ClusterError('UNKNOWN_OUTCOME', {}, { cause: signal?.reason }))
     signal?.addEventListener('abort', onAbort, { once: true })
     try {
-      await Promise.race([queued, aborted])
+      return await Promise.race([queued, aborted])
     } finally {
       signal?.removeEventListener('abort', onAbort)
     }

@@ -29,7 +29,7 @@ export class ReadYourWrites {
     this.#unsubscribe()
   }
 
-  async after(type: 'pin' | 'unpin', cid: CidText, options: AbortOptions, write: () => Promise<void>): Promise<void> {
+  async after<T>(type: 'pin' | 'unpin', cid: CidText, options: AbortOptions, write: () => Promise<T>): Promise<T> {
     const key = `${type} ${cid}`
     const applied = Promise.withResolvers<void>()
     let isApplied = false
@@ -40,12 +40,13 @@ export class ReadYourWrites {
     const waiting = this.#waiting.get(key) ?? new Set()
     this.#waiting.set(key, waiting.add(resolve))
     try {
-      await write()
-      if (isApplied) return
+      const result = await write()
+      if (isApplied) return result
       const limit = new Deadline(this.#clock, LAG_MAX_MS, options)
       limit.signal.addEventListener('abort', () => resolve(), { once: true })
       if (!limit.signal.aborted) await applied.promise
       limit.end()
+      return result
     } finally {
       waiting.delete(resolve)
       if (waiting.size === 0) this.#waiting.delete(key)

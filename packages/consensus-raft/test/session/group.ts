@@ -1,3 +1,4 @@
+import { ACCOUNTS_VERSION } from '@cluster/accounts'
 import type { LogOptions } from '@cluster/interface'
 import { type AbortOptions, type Clock, ClusterError, type PeerId } from '@cluster/interface'
 import type { StateStores } from '@cluster/pinset'
@@ -8,8 +9,9 @@ import { onTestFinished } from 'vitest'
 import { PinState } from '../../src/log/pin-state.ts'
 import { CommitWatch } from '../../src/session/commit-watch.ts'
 import { Freshness } from '../../src/session/freshness.ts'
+import type { LeaderService } from '../../src/session/leader-writes.ts'
 import { Membership } from '../../src/session/membership.ts'
-import { type LeaderService, RaftConsensus } from '../../src/session/raft-consensus.ts'
+import { RaftConsensus } from '../../src/session/raft-consensus.ts'
 import { VoterPolicy } from '../../src/session/voter-policy.ts'
 import type { VoterRecord } from '../../src/storage/voter-record.ts'
 
@@ -51,6 +53,10 @@ export class Group {
   readonly calls: string[] = []
   /** Runs before a call is handled. Throwing fails the call. */
   intercept: (from: PeerId, to: PeerId, method: keyof LeaderService) => Promise<void> | void = () => undefined
+  /** Carries a call that `intercept` has let through. `deliver` hands it to the leader, and resolves to the reply. */
+  carry: <T>(deliver: () => Promise<T>, to: PeerId) => Promise<T> = (deliver) => deliver()
+  /** Whether the leaders run release 2.0.0, which cannot check the term of a write. */
+  hasOldLeaders = false
   readonly #options: GroupOptions
   readonly #disks = new Map<PeerId, { raft: MemoryDisk; state: StateStores }>()
   readonly #voterRecords = new Map<PeerId, VoterRecord>()
@@ -99,7 +105,6 @@ export class Group {
       logger: this.logger,
       waitForLeaderMs: this.#options.waitForLeaderMs ?? 15_000,
       retryDelayMs: 200,
-      commitRetries: 1,
     })
     const freshness = new Freshness({ raft, watch, clock: this.clock })
     const peer = { id, state, raft, membership, consensus, freshness, policy }
@@ -240,7 +245,7 @@ export class Group {
       await this.intercept(from, to, method)
       return this.at(to).consensus.asLeader
     }
-    const call = async <T>(
+    const send = async <T>(
       to: PeerId,
       method: keyof LeaderService,
       run: (leader: LeaderService) => Promise<T>,
@@ -248,39 +253,36 @@ export class Group {
       const leader = await reach(to, method)
       const why = 'the connection closed'
       const isLost = () => !this.#reaches(from, to) || this.peers.get(to)?.consensus.asLeader !== leader
-      return orLost(run(leader), new ClusterError('RPC_LOST', { peer: to, method, why }), this.#onCut, isLost)
+      return orLost(
+        this.carry(() => run(leader), to),
+        new ClusterError('RPC_LOST', { peer: to, method, why }),
+        this.#onCut,
+        isLost,
+      )
     }
+    const call = <T>(
+      to: PeerId,
+      method: keyof LeaderService,
+      options: AbortOptions | undefined,
+      run: (leader: LeaderService) => Promise<T>,
+    ) => cancellable(send(to, method, run), options)
+    const copies = (items: readonly Uint8Array[]) => items.map((item) => Uint8Array.from(item))
     return {
-      logPin: (to, pin, options) =>
-        cancellable(
-          call(to, 'logPin', (leader) => leader.logPin(pin, pointOf(options))),
-          options,
-        ),
-      logEntries: (to, entries, options) =>
-        cancellable(
-          call(to, 'logEntries', (leader) => leader.logEntries(entries.map((entry) => entry.slice()))),
-          options,
-        ),
+      write: async (to, write, options) =>
+        this.hasOldLeaders
+          ? undefined
+          : call(to, 'write', options, (leader) => leader.write({ ...write, items: copies(write.items) })),
+      logPin: (to, pin, options) => call(to, 'logPin', options, (leader) => leader.logPin(pin, fieldsOf(options))),
       logUnpin: (to, pin, options) =>
-        cancellable(
-          call(to, 'logUnpin', (leader) => leader.logUnpin(pin, pointOf(options))),
-          options,
-        ),
-      addPeer: (to, peer, options) =>
-        cancellable(
-          call(to, 'addPeer', (leader) => leader.addPeer(peer)),
-          options,
-        ),
-      rmPeer: (to, peer, options) =>
-        cancellable(
-          call(to, 'rmPeer', (leader) => leader.rmPeer(peer)),
-          options,
-        ),
-      readIndex: (to, options) =>
-        cancellable(
-          call(to, 'readIndex', (leader) => leader.readIndex()),
-          options,
-        ),
+        call(to, 'logUnpin', options, (leader) => leader.logUnpin(pin, fieldsOf(options))),
+      logEntries: (to, entries, options) =>
+        call(to, 'logEntries', options, (leader) => leader.logEntries(copies(entries))),
+      logCommands: (to, commands, options) =>
+        call(to, 'logCommands', options, (leader) => leader.logCommands(commands)),
+      accountsVersion: async () => ACCOUNTS_VERSION,
+      addPeer: (to, peer, options) => call(to, 'addPeer', options, (leader) => leader.addPeer(peer)),
+      rmPeer: (to, peer, options) => call(to, 'rmPeer', options, (leader) => leader.rmPeer(peer)),
+      readIndex: (to, options) => call(to, 'readIndex', options, (leader) => leader.readIndex()),
     }
   }
 
@@ -289,7 +291,7 @@ export class Group {
   }
 }
 
-const pointOf = ({ decidedAt }: LogOptions = {}): LogOptions => (decidedAt === undefined ? {} : { decidedAt })
+const fieldsOf = ({ decidedAt, operation }: LogOptions = {}): LogOptions => ({ decidedAt, operation })
 
 /** Like the RPC client, rejects with the signal's reason regardless of the call's outcome. */
 const cancellable = <T>(call: Promise<T>, { signal }: AbortOptions = {}): Promise<T> =>

@@ -35,7 +35,7 @@ describe('writes', () => {
     expect(await leader.state.get(cidOf(1))).toMatchObject({ name: 'pin 1' })
     await group.outcome(follower.consensus.logPin(pin(2)))
     await group.outcome(follower.consensus.logUnpin(pin(1)))
-    expect(group.calls).toEqual([`${follower.id}->${leader.id} logPin`, `${follower.id}->${leader.id} logUnpin`])
+    expect(group.calls).toEqual([`${follower.id}->${leader.id} write`, `${follower.id}->${leader.id} write`])
     expect([...(await Array.fromAsync(leader.state.list()))].flat().map(({ cid }) => cid)).toEqual([cidOf(2)])
     await untilEqual(group)
   })
@@ -46,7 +46,7 @@ describe('writes', () => {
     const follower = await group.untilFollower()
     const writes = [1, 2].map((n) => ({ type: 'pin' as const, pin: pin(n) }))
     expect(await group.outcome(follower.consensus.logBatch(writes))).toBe(true)
-    expect(group.calls).toEqual([`${follower.id}->${leader.id} logEntries`])
+    expect(group.calls).toEqual([`${follower.id}->${leader.id} write`])
     expect(follower.state.count).toBe(2)
     const entries = [encodeLogOp({ type: 'pin', pin: pin(3) }), Uint8Array.of(1)]
     await expect(leader.consensus.asLeader.logEntries(entries)).rejects.toMatchObject({ code: 'PIN_INVALID' })
@@ -170,23 +170,7 @@ describe('writes', () => {
     const next = third?.id === follower.id ? others(group, leader)[0] : third
     await group.outcome(leader.raft.transferLeadership(next?.id))
     await group.outcome(write)
-    expect(group.calls.at(-1)).toBe(`${follower.id}->${next?.id} logPin`)
-  })
-
-  test('are retried after an unknown outcome, since pinning is idempotent', async () => {
-    const group = await Group.start(ids)
-    const leader = await group.untilLeader()
-    const follower = await group.untilFollower()
-    let lost = 0
-    group.intercept = async () => {
-      if (lost++ > 0) return
-      await leader.consensus.asLeader.logPin(pin(1))
-      throw new ClusterError('UNKNOWN_OUTCOME', {})
-    }
-    await group.outcome(follower.consensus.logPin(pin(1)))
-    expect(group.calls).toHaveLength(2)
-    await untilEqual(group)
-    expect(leader.state.count).toBe(1)
+    expect(group.calls.at(-1)).toBe(`${follower.id}->${next?.id} write`)
   })
 
   test('that are conditional are recomputed before each attempt, and may be skipped', async () => {
@@ -195,7 +179,7 @@ describe('writes', () => {
     const follower = await group.untilFollower()
     await group.outcome(leader.consensus.logPin(pin(1)))
     group.intercept = async (_from, _to, method) => {
-      if (method !== 'logPin') return
+      if (method !== 'write') return
       await leader.consensus.asLeader.logUnpin(pin(1))
       throw new ClusterError('NOT_LEADER', {})
     }
@@ -205,99 +189,8 @@ describe('writes', () => {
       return current && { ...current, name: 'new' }
     }
     await group.outcome(follower.consensus.logPin(renamed))
-    expect(group.calls.filter((call) => call.endsWith('logPin'))).toHaveLength(1)
+    expect(group.calls.filter((call) => call.endsWith('write'))).toHaveLength(1)
     expect(leader.state.count).toBe(0)
-  })
-
-  test('that may have been applied are never reported as definite failures', async () => {
-    const group = await Group.start(ids, { waitForLeaderMs: 3_000 })
-    await group.untilLeader()
-    const follower = await group.untilFollower()
-    let calls = 0
-    group.intercept = () => {
-      throw new ClusterError(calls++ === 0 ? 'UNKNOWN_OUTCOME' : 'NOT_LEADER', {})
-    }
-    const err = await failure(group, follower.consensus.logPin(pin(1)))
-    expect(calls).toBeGreaterThan(1)
-    expect(isClusterError(err, 'UNKNOWN_OUTCOME')).toBe(true)
-  })
-
-  test('are retried after a lost call, and have an unknown outcome if no retry succeeds', async () => {
-    const group = await Group.start(ids, { waitForLeaderMs: 3_000 })
-    const leader = await group.untilLeader()
-    const follower = await group.untilFollower()
-    const lost = new ClusterError('RPC_LOST', { peer: leader.id, method: 'logPin', why: 'the stream was reset' })
-    let calls = 0
-    group.intercept = async () => {
-      if (calls++ > 0) return
-      await leader.consensus.asLeader.logPin(pin(1))
-      throw lost
-    }
-    await group.outcome(follower.consensus.logPin(pin(1)))
-    expect(calls).toBe(2)
-    expect(leader.state.count).toBe(1)
-    for (const later of ['NOT_LEADER', 'RPC_FAILED'] as const) {
-      calls = 0
-      group.intercept = () => {
-        if (calls++ === 0) throw lost
-        throw new ClusterError(later, { why: 'no' })
-      }
-      const err = await failure(group, follower.consensus.logPin(pin(2)))
-      expect(isClusterError(err, 'UNKNOWN_OUTCOME'), later).toBe(true)
-    }
-  })
-
-  test('continue with the next leader when the current one is shutting down', async () => {
-    const group = await Group.start(ids)
-    const leader = await group.untilLeader()
-    const follower = await group.untilFollower()
-    const endings = [new ClusterError('STOPPED', {}), new ClusterError('DISK_FAILED', { file: 'wal', why: 'full' })]
-    group.intercept = () => {
-      const ending = endings.shift()
-      if (ending !== undefined) throw ending
-    }
-    await group.outcome(follower.consensus.logPin(pin(1)))
-    expect(group.calls).toHaveLength(3)
-    expect(leader.state.count).toBe(1)
-  })
-
-  test('are retried once after an unrecognized leader error, which is then passed through', async () => {
-    const group = await Group.start(ids, { waitForLeaderMs: 3_000 })
-    const leader = await group.untilLeader()
-    const follower = await group.untilFollower()
-    let calls = 0
-    group.intercept = () => {
-      if (calls++ === 0) throw new ClusterError('RPC_FAILED', { why: 'stream reset' })
-    }
-    await group.outcome(follower.consensus.logPin(pin(1)))
-    expect(leader.state.count).toBe(1)
-    group.intercept = () => {
-      throw new ClusterError('RPC_FAILED', { why: 'out of sorts' })
-    }
-    group.calls.length = 0
-    expect(await failure(group, follower.consensus.logPin(pin(2)))).toMatchObject({ message: 'out of sorts' })
-    expect(group.calls).toHaveLength(2)
-    calls = 0
-    group.intercept = () => {
-      if (calls++ === 0) throw new ClusterError('RPC_FAILED', { why: 'stream reset' })
-      throw new ClusterError('NOT_LEADER', {})
-    }
-    const err = await failure(group, follower.consensus.logPin(pin(2)))
-    expect(err, 'the first attempt may have been applied').toMatchObject({ message: 'stream reset' })
-  })
-
-  test('have an unknown outcome if they time out in flight', async () => {
-    const group = await Group.start(ids, { waitForLeaderMs: 1_000 })
-    const leader = await group.untilLeader()
-    const follower = await group.untilFollower()
-    group.intercept = async () => {
-      await leader.consensus.asLeader.logPin(pin(1))
-      // The leader hangs after committing the write.
-      await new Promise(() => undefined)
-    }
-    const err = await failure(group, follower.consensus.logPin(pin(1)))
-    expect(isClusterError(err, 'UNKNOWN_OUTCOME')).toBe(true)
-    expect(leader.state.count).toBe(1)
   })
 
   test('report an unreachable leader when they time out', async () => {

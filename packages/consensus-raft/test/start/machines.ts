@@ -286,6 +286,7 @@ export class Machine {
       peerAdd: (peer, added, call) => this.aroundPeerAdd(async () => (await at(peer)).consensus.addPeer(added, call)),
       comparePinset: async (peer, ours) =>
         (await (await at(peer)).service?.comparePinset?.(ours, { from: this.id })) ?? { index: 0, digest: '' },
+      write: async (peer, write, call) => (await leader(peer)).write(write, call),
       logPin: async (peer, pin, call) => (await leader(peer)).logPin(pin, call),
       logUnpin: async (peer, pin, call) => (await leader(peer)).logUnpin(pin, call),
       logEntries: async (peer, entries, call) => (await leader(peer)).logEntries(entries, call),

@@ -194,7 +194,7 @@ it('concurrent writes through a follower share a call to the leader, and so do r
   peers.calls.length = 0
   const objects = await run(Promise.all(keys.map((key) => api.put(named(key), bodyOf(key)))))
   expect(await run(Promise.all(keys.map((key) => api.object(named(key)))))).toEqual(objects)
-  for (const method of ['Consensus.LogCommands', 'Consensus.ReadIndex'])
+  for (const method of ['Consensus.Write', 'Consensus.ReadIndex'])
     expect(peers.calls.filter((name) => name === method).length).toBeLessThan(keys.length / 2)
 })
 

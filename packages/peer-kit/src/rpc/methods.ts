@@ -74,6 +74,22 @@ const decision = struct('ugorji', {
 /** The `decidedAt` value of an unconditional write. */
 export const UNCONDITIONAL = Number.MAX_SAFE_INTEGER
 
+/** Limits for a batch of log entries. */
+const ENTRIES_MAX = 1_024
+const ENTRIES_BYTES_MAX = 5 << 20
+
+const committedWrite = struct('ugorji', {
+  index: field('i', uint()),
+  outcomes: field('o', array(text(), { maxLength: ENTRIES_MAX })),
+})
+
+const forwardedWrite = struct('ugorji', {
+  type: field('t', text()),
+  items: field('e', array(bytesView(), { maxLength: ENTRIES_MAX })),
+  term: field('m', uint()),
+  decidedAt: field('i', uint()),
+})
+
 const pinsetPoint: Codec<PinsetPoint> = mapped(
   struct('ugorji', {
     index: field('i', uint()),
@@ -113,9 +129,6 @@ const BLOCK_BYTES_MAX = clusterMethods['IPFSConnector.BlockStream'].argBytesMax
 export const SIZES_PER_CALL = 200
 /** Size limit for the roots of an upload, which has one for each top-level file unless it is wrapped. */
 const ROOTS_BYTES_MAX = 64 << 20
-/** Limits for a batch of log entries. */
-const ENTRIES_MAX = 1_024
-const ENTRIES_BYTES_MAX = 5 << 20
 const SIZES_BYTES_MAX = 256 << 10
 const pinSizes = z
   .array(z.object({ depth: z.int(), bytes: z.int().nonnegative() }).nullable())
@@ -335,6 +348,15 @@ export const peerMethods = defineMethods({
   }),
   /** Returns a log index that includes every write acknowledged before the call. Leader only. */
   'Consensus.ReadIndex': unary({ ...small, as: 'readIndex', arg: empty(), reply: uint(), access: 'trusted' }),
+  /** Commits a write of any type, but only in the term that the caller names. Release 2.0.0 has the next three instead. */
+  'Consensus.Write': unary({
+    isBatched: true,
+    arg: forwardedWrite,
+    reply: committedWrite,
+    access: 'trusted',
+    argBytesMax: ENTRIES_BYTES_MAX,
+    replyBytesMax: LIST_BYTES_MAX,
+  }),
   /** Writes a pin or unpin, unless the pin has been written since the caller read it. */
   'Consensus.LogDecision': unary({ arg: decision, reply: empty(), access: 'trusted' }),
   /** Commits a batch of encoded log entries, and returns the index of the last one. */
@@ -347,10 +369,7 @@ export const peerMethods = defineMethods({
   /** Commits account commands, and returns their outcomes and the index of the last one. */
   'Consensus.LogCommands': unary({
     arg: array(text(), { maxLength: ENTRIES_MAX }),
-    reply: struct('ugorji', {
-      index: field('i', uint()),
-      outcomes: field('o', array(text(), { maxLength: ENTRIES_MAX })),
-    }),
+    reply: committedWrite,
     access: 'trusted',
     argBytesMax: ENTRIES_BYTES_MAX,
     replyBytesMax: LIST_BYTES_MAX,

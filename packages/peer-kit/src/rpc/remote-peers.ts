@@ -1,6 +1,8 @@
 import type {
   AbortOptions,
   Block,
+  CommittedWrite,
+  ForwardedWrite,
   LogOptions,
   PeerAnswers,
   PeerCallers,
@@ -34,11 +36,13 @@ export interface RemotePeers extends Callers<PeerMethods>, PeerCallers {
   /** Streams blocks with backpressure. Resolves when the remote peer's IPFS node has stored all of them. */
   blockStream(peer: PeerId, blocks: AsyncIterable<Block>, options?: AbortOptions): Promise<void>
   storeBatch(peer: PeerId, messages: AsyncIterable<BatchMessage>, options?: AbortOptions): Promise<void>
+  /** Resolves to undefined, having written nothing, for a Go peer and for release 2.0.0. */
+  write(peer: PeerId, write: ForwardedWrite, options?: AbortOptions): Promise<CommittedWrite | undefined>
   logPin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
   logUnpin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
   /** Resolves to undefined for a Go peer. */
   logEntries(peer: PeerId, entries: readonly Uint8Array[], options?: AbortOptions): Promise<number | undefined>
-  logCommands(peer: PeerId, commands: readonly string[], options?: AbortOptions): Promise<Committed>
+  logCommands(peer: PeerId, commands: readonly string[], options?: AbortOptions): Promise<CommittedWrite>
   /** The optional log commands and records that the peer can apply. */
   features(peer: PeerId, options?: AbortOptions): Promise<readonly string[]>
   /** What the peer runs. In a running peer, this and the next method read the record of `MemberReleases`. */
@@ -56,15 +60,11 @@ export interface LocalPeer extends Answers<PeerMethods>, PeerAnswers {
   replicaReport(request: ReportRequest, options: CallerOptions): AsyncIterable<ReportChunk>
   blockStream(blocks: AsyncIterable<Block>, options: CallerOptions): Promise<void>
   storeBatch(messages: AsyncIterable<BatchMessage>, options: CallerOptions): Promise<void>
+  write?(write: ForwardedWrite, options: CallerOptions): Promise<CommittedWrite>
   logPin(pin: Pin, options: CallerOptions & LogOptions): Promise<void>
   logUnpin(pin: Pin, options: CallerOptions & LogOptions): Promise<void>
   logEntries?(entries: readonly Uint8Array[], options: CallerOptions): Promise<number>
-  logCommands?(commands: readonly string[], options: CallerOptions): Promise<Committed>
-}
-
-interface Committed {
-  readonly index: number
-  readonly outcomes: readonly string[]
+  logCommands?(commands: readonly string[], options: CallerOptions): Promise<CommittedWrite>
 }
 
 /** With `local`, a request is answered by this peer alone. */

@@ -69,6 +69,12 @@ export function peerHandlers(local: () => LocalPeer, early: EarlyHandlers = {}):
       }
     },
     'Cluster.Publish': async ({ topic, data }, { from }) => void deliver?.(from, topic, data),
+    'Consensus.Write': async ({ decidedAt, ...write }, context) => {
+      const peer = local()
+      if (peer.write === undefined)
+        throw new ClusterError('CONSENSUS_UNSUPPORTED', { what: 'forward a write', capability: 'leader' })
+      return peer.write({ ...write, decidedAt: decidedAt === UNCONDITIONAL ? undefined : decidedAt }, context)
+    },
     'Consensus.LogPin': async (pin, context) => noReply(local().logPin(pin, context)),
     'Consensus.LogUnpin': async (pin, context) => noReply(local().logUnpin(pin, context)),
     'Consensus.LogDecision': async ({ type, pin, decidedAt, trace, operation }, context) => {

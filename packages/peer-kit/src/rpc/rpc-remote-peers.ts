@@ -34,6 +34,10 @@ export function createRemotePeers(client: PeerClient): RemotePeers {
     async storeBatch(peer, messages, options) {
       await Array.fromAsync(client.stream(peer, 'Upload.StoreBatch', messages, options))
     },
+    async write(peer, { decidedAt = UNCONDITIONAL, ...write }, options) {
+      if (!(client.mayBeOurs ?? client.isOurs)(peer)) return undefined
+      return ifSupported(client.call(peer, 'Consensus.Write', { ...write, decidedAt }, options))
+    },
     logPin: (peer, pin, options) => log(client, peer, 'pin', pin, options),
     logUnpin: (peer, pin, options) => log(client, peer, 'unpin', pin, options),
     // Go peers lack `LogEntries`, `LogCommands` and `Features`.

@@ -3,6 +3,7 @@ import { keepRunning } from '@cluster/runtime'
 import { coreConfig, type RaftConfig } from '../config.ts'
 import { RaftCore } from '../core/raft-core.ts'
 import type {
+  Entry,
   Index,
   Message,
   NodeId,
@@ -29,11 +30,14 @@ import { Ticks } from './ticks.ts'
 import { Transfers } from './transfers.ts'
 import { Writer } from './writer.ts'
 
+export type AppliedListener = (entries: readonly Entry[], results: readonly ApplyResult[]) => void
+
 export interface LoopDeps extends RaftNodeDeps {
   readonly id: NodeId
   readonly logger: Logger
   readonly changes: Changes
   readonly onFatal: (error: ClusterError) => void
+  readonly onApplied: AppliedListener
 }
 
 /** Limits on the work per loop iteration, to avoid blocking the event loop. */
@@ -177,6 +181,7 @@ export class Loop {
         newestSnapshot: () => this.#deps.storage.newestSnapshot(),
         onApplied: (entries, results) => {
           this.#proposals.onApplied(entries, results)
+          this.#deps.onApplied(entries, results)
           this.#onAppliedTo(entries.at(-1)?.index ?? 0)
         },
         onRestored: ({ index }) => {

@@ -18,13 +18,21 @@ import { bootstrapStorage } from './bootstrap.ts'
 import { ChangeLogger } from './change-logger.ts'
 import { Changes, type RaftChange } from './changes.ts'
 import { addMember } from './joining.ts'
-import type { RaftNodeDeps } from './loop.ts'
+import type { AppliedListener, RaftNodeDeps } from './loop.ts'
 import { Loop } from './loop.ts'
 import { notLeader } from './refusals.ts'
 import { GuardedChanges } from './removing.ts'
 
 /** Omitted dependencies default to in-memory storage and transport, the system clock and RNG, and no logging. */
 export type RaftNodeOptions = Pick<RaftNodeDeps, 'stateMachine'> & Partial<RaftNodeDeps>
+
+export interface ProposeOptions extends AbortOptions {
+  /**
+   * Rejects with NOT_LEADER unless this node leads in that term. A caller that gets no answer then knows that the entries
+   * are in that term's part of the log, or will never be applied.
+   */
+  readonly term?: Term | undefined
+}
 
 type StoredState = Omit<RaftInitialState, 'applied'>
 
@@ -49,6 +57,7 @@ export class RaftNode implements Startable {
   #stopping: Promise<void> | undefined
   #fatal: ClusterError | undefined
   readonly #fatalListeners: ((error: ClusterError) => void)[] = []
+  readonly #appliedListeners = new Set<AppliedListener>()
 
   constructor(options: RaftNodeOptions, config: RaftConfigInput) {
     this.#config = raftConfig.parse(config)
@@ -102,20 +111,22 @@ export class RaftNode implements Startable {
    * UNKNOWN_OUTCOME, the items or a prefix of them may still be applied, so put anything atomic in a single item.
    * Aborting rejects with PROPOSAL_DROPPED or UNKNOWN_OUTCOME, with the abort reason as the cause.
    */
-  async propose(data: Uint8Array | readonly Uint8Array[], options: AbortOptions = {}): Promise<readonly ApplyResult[]> {
+  async propose(
+    data: Uint8Array | readonly Uint8Array[],
+    options: ProposeOptions = {},
+  ): Promise<readonly ApplyResult[]> {
     const items = data instanceof Uint8Array ? [data] : data
     if (items.length === 0) return []
-    return this.#leading().add({ type: 'propose', data: items }, options)
+    return this.#leading(options.term).add({ type: 'propose', data: items }, options)
   }
 
   /**
    * Resolves when the change is committed. Rejects like `propose`, or with MEMBERSHIP_CHANGE_PENDING, LAST_PEER or
    * NOT_A_MEMBER.
    */
-  async changeMembership(change: ConfChange, options: AbortOptions = {}): Promise<void> {
-    const loop = this.#leading()
-    if (change.type === 'add-non-voter') await loop.freshen()
-    await loop.add({ type: 'conf-change', change }, options)
+  async changeMembership(change: ConfChange, options: ProposeOptions = {}): Promise<void> {
+    if (change.type === 'add-non-voter') await this.#leading().freshen()
+    await this.#leading(options.term).add({ type: 'conf-change', change }, options)
   }
 
   /**
@@ -132,7 +143,7 @@ export class RaftNode implements Startable {
    * Removes `id` if a quorum of the remaining voters responds within two election timeouts. Otherwise rejects with
    * QUORUM_NEEDED and changes nothing. Also rejects like `changeMembership`.
    */
-  async removeMember(id: NodeId, options: AbortOptions = {}): Promise<void> {
+  async removeMember(id: NodeId, options: ProposeOptions = {}): Promise<void> {
     this.#leading()
     await this.#guarded.apply({ type: 'remove', id }, options)
   }
@@ -206,6 +217,10 @@ export class RaftNode implements Startable {
     return this.#changes.current.leader
   }
 
+  get term(): Term {
+    return this.#changes.current.term
+  }
+
   /** The last index applied to the local state machine. */
   get appliedIndex(): Index {
     return this.#changes.current.applied
@@ -236,6 +251,15 @@ export class RaftNode implements Startable {
   }
 
   /**
+   * Calls `listener` with the entries of all types that were just applied, and with one result for each. It does not get
+   * the entries that a snapshot has replaced. Returns a function that unsubscribes.
+   */
+  onApplied(listener: AppliedListener): () => void {
+    this.#appliedListeners.add(listener)
+    return () => void this.#appliedListeners.delete(listener)
+  }
+
+  /**
    * Calls `listener` when the node stops itself after a disk failure, a state machine error or an invariant violation.
    * If that has already happened, the listener is called immediately.
    */
@@ -259,9 +283,12 @@ export class RaftNode implements Startable {
       this.#ended.abort(error)
       for (const listener of this.#fatalListeners) listener(error)
     }
+    const onApplied: AppliedListener = (entries, results) => {
+      for (const listener of this.#appliedListeners) listener(entries, results)
+    }
     const { group } = this.#config
     const hardState = { ...(group !== undefined && { group }), ...found.hardState }
-    this.#loop = new Loop({ ...deps, onFatal }, this.#config, { ...found, hardState, applied })
+    this.#loop = new Loop({ ...deps, onFatal, onApplied }, this.#config, { ...found, hardState, applied })
     await this.#loop.start()
   }
 
@@ -296,9 +323,9 @@ export class RaftNode implements Startable {
     return this.#loop
   }
 
-  #leading(): Loop {
+  #leading(term = this.term): Loop {
     const loop = this.#running()
-    if (!this.isLeader) throw notLeader(this.leader)
+    if (!this.isLeader || term !== this.term) throw notLeader(this.leader)
     return loop
   }
 
