@@ -77,6 +77,9 @@ export const COUNTERS = [
   'readOnlyDisks',
   'lostBlocks',
   'flippedBits',
+  'lostReplies',
+  'delayedRequests',
+  'handovers',
   // Actions of the cluster.
   'starts',
   'transfers',
@@ -99,6 +102,7 @@ export const COUNTERS = [
   'releasedRequests',
   'retiredReplacements',
   'retiredVersions',
+  'unknownOutcomes',
   // Invariant checks.
   'checkedDrops',
   'checkedHandovers',
@@ -119,6 +123,7 @@ export const COUNTERS = [
   'collectionsWithoutReplica',
   'sparedReplicas',
   'freedReplicas',
+  'checkedHistories',
 ] as const
 
 export type Counter = (typeof COUNTERS)[number]

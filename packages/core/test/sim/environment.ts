@@ -96,6 +96,11 @@ export type Invariant =
   | 'status'
   /** All peers write the same account rows for a log entry, and have the same rows in the end. */
   | 'rows'
+  /**
+   * The replies to the writes and consistent reads of a pin or an object fit one order, in which each write takes effect
+   * once during its request. One with an unknown outcome does so later or never, and any other failure has no effect.
+   */
+  | 'linearizability'
   /** Every peer starts, there are no unhandled rejections, and no programming errors such as a `TypeError`. */
   | 'failure'
 

@@ -54,6 +54,31 @@ export class Faults {
     ]
   }
 
+  /** Until the faults end, loses the replies to some forwarded writes, and delays the requests of others. */
+  disturbWrites(chance: number): void {
+    const world = this.#world
+    const { random, network } = world
+    network.mishapOf = (method) => {
+      if (method !== 'Consensus.Write' || !random.chance(chance)) return undefined
+      const isDelayed = random.chance(0.4)
+      world.count(isDelayed ? 'delayedRequests' : 'lostReplies')
+      const ms = random.int(0, random.pick([1, 5, 20]) * SECOND)
+      return isDelayed ? { delayMs: ms } : { closesAfterMs: ms }
+    }
+    this.#endings.add(() => {
+      network.mishapOf = () => undefined
+    })
+  }
+
+  /** Makes the leader pass the leadership on, as when its disk stalls. */
+  handOver(): void {
+    const { leader } = this.#world
+    if (leader === undefined) return
+    this.#world.count('handovers', `! ${leader.name} hands the leadership over`)
+    // It fails if no voter takes over.
+    leader.process?.raftPeer?.raft.transferLeadership().catch(() => undefined)
+  }
+
   /** The faults that leave a peer neither healthy nor dead. */
   get partialFailures(): readonly Action[] {
     const member = () => this.#world.random.pick(this.#world.members)

@@ -32,6 +32,7 @@ interface HostEnvironment extends IpfsEnvironment {
   readonly scheduler: Scheduler
   readonly clock: ProcessClock
   readonly requests: RequestOracle
+  readonly hasClients: boolean
   settingsOf(host: Machine): PeerSettings
   loggerOf(host: Machine): Logger
   disturb(line: string): void
@@ -230,7 +231,8 @@ export class Host {
     const bootstrap = initPeerset.length > 0 || this.hasJoined ? [] : world.members.map(({ id }) => addressOf(id))
     const peer = await createPeer({ ...options, raftFolder: this.#raftFolder, initPeerset, bootstrap })
     process.raftPeer = peer
-    world.requests.watch(this, peer)
+    // That oracle has no model of buckets and objects.
+    if (!world.hasClients) world.requests.watch(this, peer)
     peer.raft.onChange(() => world.refreshMembers())
     return peer
   }

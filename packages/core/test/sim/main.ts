@@ -2,7 +2,7 @@ import './scheduler.ts'
 import { parseArgs } from 'node:util'
 import { COUNTERS, type Counts } from './counters.ts'
 import { MUTANTS, plant } from './mutants.ts'
-import { hasAccounts, hasUploads, usesCrdt } from './seeds.ts'
+import { hasAccounts, hasClients, hasUploads, usesCrdt } from './seeds.ts'
 
 const usage = `Simulates whole clusters with an operator and faults, each generated from a seed.
   --seeds N      the number of clusters (100)
@@ -10,6 +10,7 @@ const usage = `Simulates whole clusters with an operator and faults, each genera
   --minutes M    runs for this long instead
   --accounts     skips the seeds without accounts
   --uploads      skips the seeds that are not runs of uploads
+  --clients      skips the seeds that do not check linearizability
   --crdt         skips the seeds that use raft
   --bail         stops after the first seed that violates an invariant
   --trace        prints every event; one seed unless --seeds is given
@@ -25,6 +26,7 @@ const { values, positionals } = parseArgs({
     mutant: { type: 'string' },
     accounts: { type: 'boolean', default: false },
     uploads: { type: 'boolean', default: false },
+    clients: { type: 'boolean', default: false },
     crdt: { type: 'boolean', default: false },
     bail: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
@@ -45,9 +47,12 @@ function* seeds(): Generator<number> {
   const from = numberOf(values.from ?? String(isTimed ? Date.now() % 2 ** 31 : 1))
   const defaultCount = positionals.length > 0 ? 0 : values.trace ? 1 : 100
   const count = values.seeds !== undefined ? numberOf(values.seeds) : isTimed ? Infinity : defaultCount
-  const filters = [values.accounts && hasAccounts, values.uploads && hasUploads, values.crdt && usesCrdt].filter(
-    (filter) => filter !== false,
-  )
+  const filters = [
+    values.accounts && hasAccounts,
+    values.uploads && hasUploads,
+    values.clients && hasClients,
+    values.crdt && usesCrdt,
+  ].filter((filter) => filter !== false)
   for (let seed = from, left = count; left > 0 && Date.now() < until; seed++) {
     if (filters.length > 0 && !filters.some((accepts) => accepts(seed))) continue
     left--

@@ -270,6 +270,24 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 68,
     edits: [{ file: 'holds/collect.ts', right: 'takeNeeded: takeAdded &&', wrong: 'takeNeeded: undefined &&' }],
   },
+  'resends-write': {
+    bug: 'a write whose reply is lost is sent again, although it may have been applied',
+    violates: ['linearizability'],
+    seed: 6,
+    edits: [
+      {
+        file: '../../consensus-raft/src/session/raft-consensus.ts',
+        right: 'await attempt.lookUp(call)',
+        wrong: '{ index: 0, outcomes: [] }',
+      },
+    ],
+  },
+  'ignores-term': {
+    bug: 'a leader that was elected again commits a delayed write, which its sender has meanwhile sent to another',
+    violates: ['linearizability'],
+    seed: 26,
+    edits: [{ file: '../../consensus-raft/src/session/leader-writes.ts', right: 'term: write.term', wrong: '' }],
+  },
   'trusts-pin-list': {
     bug: 'a listed replica counts without being read',
     violates: ['durability'],

@@ -21,6 +21,14 @@ export interface Connection {
   close(): void
 }
 
+/** What goes wrong with one RPC call. */
+export interface Mishap {
+  /** The request takes this much longer. It arrives even if its caller has given up. */
+  readonly delayMs?: number
+  /** In place of the reply, the connection closes this long after the callee has finished. */
+  readonly closesAfterMs?: number
+}
+
 type Subscriber = (data: Uint8Array, from: PeerId) => void
 
 /** The links between machines. Raft, RPC, gossip and IPFS all use the same ones. */
@@ -30,6 +38,7 @@ export class Network {
    * either end exits.
    */
   readonly connections = new Set<Connection>()
+  mishapOf: (method: string) => Mishap | undefined = () => undefined
   readonly #raft = new MemoryNetwork()
   readonly #endpoints = new Map<PeerId, Endpoint>()
   readonly #subscribers = new Map<Endpoint, Map<string, Subscriber>>()

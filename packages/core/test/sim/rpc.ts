@@ -5,7 +5,7 @@ import { pause } from '@cluster/runtime'
 import { peerMethods } from '../../../peer-kit/src/rpc/methods.ts'
 import type { PeerClient } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
 import { failureOf, remoteError } from '../../../rpc/src/remote-error.ts'
-import type { Connection, Endpoint, Network } from './network.ts'
+import type { Connection, Endpoint, Mishap, Network } from './network.ts'
 
 /**
  * How long a dial across a cut network link waits before it times out. A dial to a process that has exited is refused
@@ -61,6 +61,7 @@ class Call implements Connection, Disposable {
   readonly #network: Network
   readonly #name: Name
   readonly #options: CallOptions
+  readonly #mishap: Mishap
   readonly #gone = new AbortController()
   #failure: { readonly err: unknown } | undefined
   #failCaller: ((err: unknown) => void) | undefined
@@ -85,6 +86,7 @@ class Call implements Connection, Disposable {
     this.#network = network
     this.#name = name
     this.#options = options
+    this.#mishap = network.mishapOf(name) ?? {}
     network.connections.add(this)
     options.signal?.addEventListener('abort', this.#onAbort)
     if (options.signal?.aborted) this.#onAbort()
@@ -94,6 +96,7 @@ class Call implements Connection, Disposable {
   atCallee<T>(work: () => Promise<T>): Promise<T> {
     const [caller, callee] = this.ends
     const { timeoutMs } = this.#options
+    const { delayMs = 0, closesAfterMs } = this.#mishap
     return new Promise((resolve, reject) => {
       if (this.#failure !== undefined) return reject(this.#failure.err)
       this.#failCaller = reject
@@ -102,14 +105,15 @@ class Call implements Connection, Disposable {
       const reply = (settle: () => void) => {
         this.#isPending = false
         limit?.cancel()
-        if (this.#network.connections.has(this)) caller.clock.schedule(callee.latencyMs, settle)
+        if (closesAfterMs !== undefined) caller.clock.schedule(closesAfterMs, this.close)
+        else if (this.#network.connections.has(this)) caller.clock.schedule(callee.latencyMs, settle)
       }
       const serve = async () => {
         if (this.method.access !== 'open' && !callee.service?.isTrusted(caller.id))
           throw new ClusterError('RPC_NOT_AUTHORIZED', { method: this.#name })
         return work()
       }
-      callee.clock.schedule(caller.latencyMs, () =>
+      callee.clock.schedule(caller.latencyMs + delayMs, () =>
         serve().then(
           (value) => reply(() => resolve(value)),
           (err: unknown) => reply(() => reject(remoteError(this.#name, failureOf(err)))),
@@ -159,7 +163,7 @@ class Call implements Connection, Disposable {
   #hangUp(): void {
     const [caller, callee] = this.ends
     if (!this.#network.connections.delete(this) || (!this.#isPending && this.onClose === undefined)) return
-    callee.clock.schedule(caller.latencyMs, () => {
+    callee.clock.schedule(caller.latencyMs + (this.#mishap.delayMs ?? 0), () => {
       this.#gone.abort(CALLER_GONE)
       this.#failCallee?.(CALLER_GONE)
       // Ignore an error from the handler's cleanup. As in the real server, no caller is left to receive it.

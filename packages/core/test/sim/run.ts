@@ -1,5 +1,6 @@
 import { SeededRandom } from '@cluster/testkit'
 import { BulkOperator } from './bulk-operator.ts'
+import { Clients } from './clients.ts'
 import { converge } from './convergence.ts'
 import type { Counts } from './counters.ts'
 import type { Invariant } from './environment.ts'
@@ -36,7 +37,10 @@ export async function simulate(
   const world = new World(seed, onLine)
   const fail = (err: unknown) => world.violate('failure', err instanceof Error ? `${err.stack}` : String(err))
   process.on('unhandledRejection', fail).on('uncaughtException', fail)
-  const start = () => (hasUploads(seed) ? playUploads(world) : play(world, hasAccounts(seed), hasLastingFaults(seed)))
+  const start = () => {
+    if (world.hasClients) return playClients(world)
+    return hasUploads(seed) ? playUploads(world) : play(world, hasAccounts(seed), hasLastingFaults(seed))
+  }
   const run = () => Promise.race([world.isScripted ? playScript(world) : start(), watch(world, fatal)])
   await world.scheduler.run(run).catch(fail)
   process.off('unhandledRejection', fail).off('uncaughtException', fail)
@@ -135,6 +139,28 @@ async function playUploads(world: World): Promise<void> {
   await world.deadlines?.finish()
   await uploader.versions.checkRepairs()
   await uploader.checkSpace()
+}
+
+/** Clients record what they write and read, while leaders change and replies get lost. */
+async function playClients(world: World): Promise<void> {
+  const { random } = world
+  const faults = new Faults(world, [100, SECOND, 5 * SECOND, 20 * SECOND])
+  const clients = new Clients(world)
+  world.bootstrap(random.pick([3, 3, 3, 4, 5]))
+  await world.sleep(MINUTE)
+  const stopClients = await clients.start()
+  faults.disturbWrites(random.pick([0.1, 0.3]))
+  const actions = weighted([...faults.interruptions, [random.pick([3, 10, 40]), () => faults.handOver()]])
+  for (let steps = 40; steps > 0; steps--) {
+    void random.pick(actions)()
+    await world.sleep(random.int(0, random.pick([2, 10, 20]) * SECOND))
+  }
+  await stopClients()
+  await world.sleep(MINUTE)
+  world.trace('the faults end')
+  faults.endAll()
+  await world.sleep(MINUTE)
+  await clients.check()
 }
 
 type Act = Action[1]

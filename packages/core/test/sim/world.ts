@@ -17,7 +17,7 @@ import { Network } from './network.ts'
 import { Oracle } from './oracle.ts'
 import { RequestOracle } from './request-oracle.ts'
 import { ProcessClock, Scheduler } from './scheduler.ts'
-import { hasAutoGc, hasLastingFaults, hasUploads, SCRIPTED_SEED, usesCrdt } from './seeds.ts'
+import { hasAutoGc, hasClients, hasLastingFaults, hasUploads, SCRIPTED_SEED, usesCrdt } from './seeds.ts'
 
 export const SECOND = 1_000
 export const MINUTE = 60 * SECOND
@@ -48,6 +48,7 @@ export class World {
   readonly deadlines: DeadlineOracle | undefined
   readonly isCrdt: boolean
   readonly isScripted: boolean
+  readonly hasClients: boolean
   readonly settings: PeerSettings
   readonly hosts: Host[] = []
   /** The committed peerset. In crdt mode, which has none, every machine that has ever started. */
@@ -66,7 +67,7 @@ export class World {
   readonly #domains: readonly string[]
   readonly #tag: string
   readonly #dags = new Map<CidText, Dag>()
-  readonly #hasUploads: boolean
+  readonly #hasAmpleDisks: boolean
   readonly #names = new Map<string, string>()
   #membersIndex = 0
   /**
@@ -78,7 +79,8 @@ export class World {
   constructor(seed: number, onLine?: (line: string) => void) {
     this.random = new Reseedable(seed)
     this.#onLine = onLine
-    this.#hasUploads = hasUploads(seed)
+    this.hasClients = hasClients(seed)
+    this.#hasAmpleDisks = hasUploads(seed) || this.hasClients
     this.deadlines = hasAutoGc(seed) ? new DeadlineOracle(this) : undefined
     this.isCrdt = usesCrdt(seed)
     this.isScripted = seed === SCRIPTED_SEED
@@ -107,7 +109,7 @@ export class World {
 
   addHost(initialPeers?: () => readonly Host[]): Host {
     const randomSpec = () =>
-      this.#hasUploads ? ampleSpecOf(this.random, this.deadlines ? 1 : 0.4) : specOf(this.random)
+      this.#hasAmpleDisks ? ampleSpecOf(this.random, this.deadlines ? 1 : 0.4) : specOf(this.random)
     const spec = this.isScripted ? SLOW_SPEC : randomSpec()
     const inTurn = this.#domains[this.hosts.length % this.#domains.length] ?? ''
     const host = new Host(this, spec, this.random.chance(0.8) ? inTurn : this.random.pick(this.#domains), initialPeers)
