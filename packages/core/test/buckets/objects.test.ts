@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import { text } from 'node:stream/consumers'
-import { type BucketApi, KEY_BYTES_MAX, type Scope } from '@cluster/interface'
+import { type BucketApi, ClusterError, KEY_BYTES_MAX, type Scope } from '@cluster/interface'
 import { expect, it, vi } from 'vitest'
 import { ALL, account } from '../accounts/support.ts'
 import {
@@ -214,6 +214,20 @@ it('a put whose client leaves during the commit keeps its blocks from a collecti
   nodes[0]?.collect()
   resumed.resolve()
   await run(outcomes)
+  await peers.pass(1_000)
+  expect(`${await get('a')}`).toBe('new')
+})
+
+it('a put with an unknown outcome keeps its blocks from a collection, since it may still be committed', async () => {
+  const { peers, nodes, put, get, run, via } = await startSite()
+  await put('a', 'old')
+  const log = peers.at(0).session.accountLog ?? expect.unreachable()
+  const commit = log.commit.bind(log)
+  const spy = vi.spyOn(log, 'commit').mockRejectedValueOnce(new ClusterError('UNKNOWN_OUTCOME', {}))
+  expect(await run(outcomesOf([via(0).put(named('a'), bodyOf('new'))]))).toEqual(['UNKNOWN_OUTCOME'])
+  await peers.pass(20_000)
+  for (const node of nodes) node.collect()
+  await run(commit(spy.mock.calls[0]?.[0] ?? []))
   await peers.pass(1_000)
   expect(`${await get('a')}`).toBe('new')
 })

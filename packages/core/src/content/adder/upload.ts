@@ -40,6 +40,8 @@ export class Upload implements Sink {
   #started: Promise<Transfer> | undefined
   #transfer: Transfer | undefined
   #isAbandoned = false
+  /** Set once the commit has begun. */
+  #roots: readonly CidText[] | undefined
   #yieldedAt: number
 
   /** Throws if the content cannot be allocated, before any of it is read. */
@@ -123,6 +125,7 @@ export class Upload implements Sink {
     const { allocations, pin } = await this.finalPlacement()
     job.outputs.reallocate(this.#allocations.promise, allocations)
     const pins: Pin[] = []
+    this.#roots = cids
     for (const root of job.addOptions.noPin ? [] : roots)
       pins.push(await withKeepAlive(commitRoot(job, { ...pin, cid: root.cid }, root), job))
     const receipt = await this.confirm(cids)
@@ -141,7 +144,7 @@ export class Upload implements Sink {
     this.#headMemory.set(0)
     this.#timer?.cancel()
     this.#allocations.resolve(this.#placement.allocations)
-    this.#transfer?.abandon(why)
+    this.#transfer?.abandon(why, this.#roots)
   }
 
   async #startWhenDue(): Promise<void> {

@@ -215,13 +215,17 @@ export class Transfer {
     return receipt
   }
 
-  /** Aborts all calls, and ends the leases, unless another attempt at an incremental upload can use them. */
-  abandon(why: unknown): void {
+  /**
+   * Aborts all calls, and ends the leases, unless another attempt at an incremental upload can use them. If the commit of
+   * `roots` may succeed after all, the leases last until those pins take over, or run out.
+   */
+  abandon(why: unknown, roots: readonly CidText[] = []): void {
     if (this.#hasEnded) return
     this.#stop()
     this.destinations.dropAll(why)
+    const mayBeCommitted = this.#signal.aborted || isClusterError(why, 'UNKNOWN_OUTCOME')
     if (this.#terms.incremental === undefined || isOneOf(why, ['QUOTA_EXCEEDED', 'PEER_FULL']))
-      for (const destination of this.destinations.all) void destination.end([])
+      for (const destination of this.destinations.all) void destination.end(mayBeCommitted ? roots : [])
   }
 
   #heard(): void {
