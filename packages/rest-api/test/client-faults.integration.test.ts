@@ -139,6 +139,20 @@ test('an error response is not retried on another host', async () => {
   expect(asked).toBe(1)
 })
 
+test('a write passes over a host that is down, but is not repeated if its response is lost', async () => {
+  const writes: string[] = []
+  const serve = (name: string) =>
+    customServer((req, res) => {
+      if (req.method === 'GET') return void res.end('{}')
+      writes.push(name)
+      res.destroy()
+    })
+  const down = await customServer((_req, res) => res.destroy())
+  const client = createClient({ host: [down, await serve('first'), await serve('second')] })
+  await expect(client.unpin(CID)).rejects.toMatchObject({ status: 0 })
+  expect(writes).toEqual(['first'])
+})
+
 test('the host that responded last is tried first', async () => {
   let asked = 0
   const broken = await customServer((_req, res) => {

@@ -306,8 +306,13 @@ export class Exchange {
 
   async #send(name: RouteName, call: Call): Promise<{ response: TransportResponse; endpoint: Endpoint }> {
     const { endpoints } = this.#deps
-    // A stream can only be read once, so it cannot be retried on another host.
-    const maxAttempts = call.body === undefined || typeof call.body === 'string' ? endpoints.length : 1
+    // A write without a response may have been applied, so it is sent only once, to a host that has just responded.
+    const isRead = ROUTES[name].method === 'GET'
+    if (!isRead && endpoints.length > 1) {
+      const { response } = await this.#send('version', { signal: call.signal, isProbe: true })
+      await readAll(response.body)
+    }
+    const maxAttempts = isRead ? endpoints.length : 1
     for (let i = 0; ; i++) {
       const index = (this.#current + i) % endpoints.length
       const endpoint = endpoints[index] ?? endpoints[0]

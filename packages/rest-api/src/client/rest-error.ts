@@ -25,7 +25,7 @@ export class RestError extends Error {
 
 /**
  * Whether the request got no response: the host is down, the connection dropped, or the request timed out. Such a
- * request can be retried on another host.
+ * request may have taken effect.
  */
 export const isTransportError = (err: unknown): err is RestError => err instanceof RestError && err.status === 0
 
