@@ -41,7 +41,7 @@ it('our peer follows a Go leader that joined while our peer was down', async () 
   expect((await first.raft()).term, cluster.raftLogs()).toBe(term)
 })
 
-it('no write through our peer fails during a transfer between Go peers, or when the Go leader is killed', async () => {
+it('no write through our peer fails during a transfer between Go peers, and only the one in flight if the Go leader is killed', async () => {
   await using cluster = await MixedCluster.create()
   const group = await cluster.bootstrapGoPeers(3)
   const [first] = group
@@ -55,9 +55,11 @@ it('no write through our peer fails during a transfer between Go peers, or when 
     await expectProgress(cluster, writer)
   }
   const leader = await cluster.within(5_000, () => goLeader(group))
+  expect(writer.failures).toEqual([])
   await leader.kill()
   await expectProgress(cluster, writer)
   const acknowledged = await writer.stop()
-  expect(writer.failures).toEqual([])
+  // Go may have committed that write or passed it on, so it cannot be repeated.
+  expect(writer.failures).toBeOneOf([[], [expect.stringContaining('may or may not have been committed')]])
   await expectNothingLost(cluster, [...group.filter((peer) => peer !== leader), ours], acknowledged)
 })
