@@ -43,8 +43,11 @@ export function decodeXml(bytes: Uint8Array, name: string): XmlElement {
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
     if (hasTooMuchMarkup(text)) throw new Error(`it has more than ${MARKUP_MAX} tags, entities and attributes`)
-    root = parseXml(text).root
+    // XML prescribes this. The parser would do it too, but with a copy of the whole text for each carriage return.
+    root = parseXml(text.replace(/\r\n?/g, '\n')).root
   } catch (err) {
+    // The parser calls itself for each level.
+    if (err instanceof RangeError) throw malformedXml('its elements are nested too deeply')
     throw malformedXml(quoted(errorText(err).split('\n', 1)[0] ?? ''))
   }
   if (root?.name !== name) throw malformedXml(`its root must be <${name}>`)

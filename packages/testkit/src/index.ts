@@ -1,6 +1,7 @@
 export * from '@cluster/runtime'
 export * from './cases.ts'
 export * from './clock.ts'
+export * from './cost.ts'
 export * from './damage.ts'
 export * from './eventually.ts'
 export type { RecordedAdd } from './fake-add.ts'
