@@ -696,9 +696,6 @@ importers:
       ipfs-unixfs:
         specifier: ^13.1.1
         version: 13.1.1
-      ipfs-unixfs-exporter:
-        specifier: ^16.2.2
-        version: 16.2.2
       multiformats:
         specifier: ^14.0.8
         version: 14.0.8
@@ -712,6 +709,9 @@ importers:
       '@cluster/testkit':
         specifier: workspace:*
         version: link:../testkit
+      ipfs-unixfs-exporter:
+        specifier: 16.2.2
+        version: 16.2.2
 
   packages/gateway:
     dependencies:

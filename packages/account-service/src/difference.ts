@@ -1,6 +1,6 @@
 /** Compares a UnixFS DAG with an earlier one, at the cost of their changes (docs/internals/sizing-versions.md). */
 
-import { hasKnownHash, keyOf, walkDag } from '@cluster/connector-kit'
+import { decodePbNode, hasKnownHash, keyOf, walkDag } from '@cluster/connector-kit'
 import type { CidText } from '@cluster/interface'
 import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
@@ -29,7 +29,7 @@ const read = async ({ ipfs, signal }: Disk, cid: CID): Promise<Uint8Array> =>
   isIdentity(cid) ? cid.multihash.digest : ipfs.blockGet(cidFromBytes(cid.bytes), { signal, isOffline: true })
 
 function linksIn(cid: CID, data: Uint8Array): readonly dagPb.PBLink[] {
-  const { Links } = dagPb.decode(data)
+  const { Links } = decodePbNode(data)
   // Walking a chain of inline blocks takes quadratic time.
   if (isIdentity(cid) && Links.some(({ Hash }) => isIdentity(Hash))) throw new Error('inline blocks are nested')
   return Links

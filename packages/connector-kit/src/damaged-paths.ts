@@ -2,6 +2,7 @@ import { isIdentity } from '@cluster/interface/forms'
 import * as dagPb from '@ipld/dag-pb'
 import { varint } from 'multiformats'
 import { type BlockDisk, inspect } from './block-disk.ts'
+import { decodePbNode } from './codecs.ts'
 import type { Reached } from './read-pass.ts'
 
 const PATH_LENGTH_MAX = 1_024
@@ -48,7 +49,7 @@ export class DamagedPaths {
     if (cid.code !== dagPb.code) return new Map()
     const data = isIdentity(cid) ? cid.multihash.digest : await inspect(this.#disk, cid, signal)
     if (!(data instanceof Uint8Array)) return new Map()
-    const { Data, Links } = dagPb.decode(data)
+    const { Data, Links } = decodePbNode(data)
     const prefix = prefixLengthOf(Data ?? new Uint8Array())
     if (prefix === undefined) return new Map()
     return new Map(Links.map(({ Hash, Name = '' }) => [Hash.toString(), Name.slice(prefix)]))

@@ -23,6 +23,7 @@ export {
   type ReplaceFailure,
 } from './block-disk.ts'
 export { type BlockKey, cidOfKey, keyOf } from './block-key.ts'
+export { type Document, decodePbNode, documentDecoderOf } from './codecs.ts'
 export { configValue } from './config-value.ts'
 export { hasKnownHash, isDataOf, multihashOf } from './hashes.ts'
 export { INLINE_DEPTH_MAX, isLeaf, linksOf, splitForDecoding } from './links.ts'

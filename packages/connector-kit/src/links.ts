@@ -1,25 +1,24 @@
 import { ClusterError } from '@cluster/interface'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { checkedCid, isIdentity } from '@cluster/interface/forms'
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagPb from '@ipld/dag-pb'
 import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import * as json from 'multiformats/codecs/json'
 import * as raw from 'multiformats/codecs/raw'
+import { CBOR, cborDocument, DAG_JSON, type Document, decodePbNode, jsonDocument } from './codecs.ts'
 import { GIT_RAW, gitLinks } from './git-links.ts'
 
-const CBOR = 0x51
 const DAG_JOSE = 0x85
-const DAG_JSON = 0x0129
 
 const LEAVES: ReadonlySet<number> = new Set([raw.code, json.code, CBOR])
 /** Whether this codec cannot contain links, so a DAG walk can skip reading the block. */
 export const isLeaf = (cid: CID): boolean => LEAVES.has(cid.code)
 
 const READERS = new Map<number, (data: Uint8Array) => CID[]>([
-  [dagPb.code, (data) => dagPb.decode(data).Links.map((link) => link.Hash)],
-  [dagCbor.code, (data) => linksIn(dagCbor.decode(data), cborLink)],
-  [DAG_JSON, (data) => linksIn(json.decode(data), jsonLink)],
+  [dagPb.code, (data) => decodePbNode(data).Links.map((link) => link.Hash)],
+  [dagCbor.code, (data) => linksIn(cborDocument(data))],
+  [DAG_JSON, (data) => linksIn(jsonDocument(data))],
   [DAG_JOSE, joseLinks],
   [GIT_RAW, gitLinks],
 ])
@@ -97,32 +96,18 @@ function fieldEnd(data: Uint8Array, at: number): number {
 }
 
 /**
- * Returns the value if it is a DAG-CBOR link, which the decoder represents as a CID instance. `CID.asCID` alone is not
- * enough, because it also accepts a plain map that has the fields of a CID.
- */
-const cborLink = (value: object): CID | undefined =>
-  Object.getPrototypeOf(value) === Object.prototype ? undefined : (CID.asCID(value) ?? undefined)
-
-/**
- * Returns the CID if the value is a DAG-JSON link: as in Kubo, a map whose only key is "/". `@ipld/dag-json` is not
- * used, because it rejects maps that have "/" as the first of several keys.
- */
-const jsonLink = (value: object): CID | undefined =>
-  '/' in value && typeof value['/'] === 'string' && Object.keys(value).length === 1 ? parseCid(value['/']) : undefined
-
-/**
  * Returns the links in a DAG-JOSE block. DAG-JOSE is encoded as DAG-CBOR, but the payload of a signature is a CID
  * without the CBOR tag that marks a link.
  */
 function joseLinks(data: Uint8Array): CID[] {
-  const value: unknown = dagCbor.decode(data)
-  const links = linksIn(value, cborLink)
+  const document = cborDocument(data)
+  const [{ value }, links] = [document, linksIn(document)]
   if (typeof value !== 'object' || value === null || 'link' in value || !('payload' in value)) return links
   if (!(value.payload instanceof Uint8Array)) throw new TypeError('the payload is not bytes')
-  return [CID.decode(value.payload), ...links]
+  return [checkedCid(CID.decode(value.payload)), ...links]
 }
 
-const linksIn = (value: unknown, linkOf: (value: object) => CID | undefined): CID[] => {
+const linksIn = ({ value, linkOf }: Document): CID[] => {
   const found: CID[] = []
   const stack: unknown[] = [value]
   while (stack.length > 0) {

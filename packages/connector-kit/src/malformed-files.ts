@@ -1,6 +1,7 @@
 import type { ReadBack } from '@cluster/interface'
 import * as dagPb from '@ipld/dag-pb'
 import type { BlockDisk } from './block-disk.ts'
+import { decodePbNode } from './codecs.ts'
 import { DamagedPaths } from './damaged-paths.ts'
 import type { Reached } from './read-pass.ts'
 import { unixFsOf } from './unixfs.ts'
@@ -18,7 +19,7 @@ const INVALID =
 function whyMalformed(block: Uint8Array): string | undefined {
   let node: dagPb.PBNode
   try {
-    node = dagPb.decode(block)
+    node = decodePbNode(block)
   } catch {
     // The walk reports a block whose links it cannot decode.
     return undefined

@@ -50,7 +50,8 @@ export const idOfMultihash = (bytes: Uint8Array): NodeId | undefined =>
 
 function idOfCid(cid: CID): NodeId {
   const id = idOfMultihash(cid.multihash.bytes)
-  if (id === undefined) throw new TypeError(`${cid} does not use SHA-256`)
+  // As a CIDv1, because base58 would take quadratic time for a long digest.
+  if (id === undefined) throw new TypeError(`${cid.toV1()} does not use SHA-256`)
   return id
 }
 

@@ -1,9 +1,11 @@
 // Finds a name in a UnixFS directory. `ipfs-unixfs-exporter` decodes every link, and in a HAMT also hashes every name,
 // which takes milliseconds for each file of a large directory.
+
 import { unixFsOf } from '@cluster/connector-kit'
+import { decodeCid } from '@cluster/interface/forms'
 import { murmur3128 } from '@multiformats/murmur3'
 import type { UnixFS } from 'ipfs-unixfs'
-import { CID } from 'multiformats/cid'
+import type { CID } from 'multiformats/cid'
 import type { GetBlock } from './blocks.ts'
 import { DATA_FIELD, fieldsOf, HASH_FIELD, LINKS_FIELD, NAME_FIELD, prefixLengthOf } from './unixfs.ts'
 
@@ -35,7 +37,7 @@ function linkNamed({ links }: DirectoryBlock, name: string, skipped: number): CI
     return found.length === skipped + wanted.length && wanted.every((byte, i) => byte === found[skipped + i])
   })
   // A copy, because a view would keep the whole block in memory.
-  return link && CID.decode(new Uint8Array(fieldsOf(link, HASH_FIELD)[0] ?? []))
+  return link && decodeCid(new Uint8Array(fieldsOf(link, HASH_FIELD)[0] ?? []))
 }
 
 /** Returns the CID of an entry, or undefined if there is none. Reads only the shards on the way to it. */

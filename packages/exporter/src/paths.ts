@@ -1,21 +1,12 @@
-import { type AbortOptions, ClusterError } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { type Document, documentDecoderOf } from '@cluster/connector-kit'
+import { type AbortOptions, badRequest, ClusterError, errorText } from '@cluster/interface'
+import { decodeCid, parseCid } from '@cluster/interface/forms'
 import * as dagPb from '@ipld/dag-pb'
-import { exporter, walkPath } from 'ipfs-unixfs-exporter'
-import { CID } from 'multiformats/cid'
+import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import type { DagBlock, GetBlock } from './blocks.ts'
 import { directoryBlockOf, lookUp } from './lookup.ts'
 import { decode } from './unixfs.ts'
-
-/** Decodes a CID again, because the UnixFS exporter may use a different copy of the CID class. Keeps no block alive. */
-const copyOf = (cid: { readonly bytes: Uint8Array }): CID => CID.decode(new Uint8Array(cid.bytes))
-
-const blockstoreOf = (get: GetBlock) => ({
-  async *get(cid: { readonly bytes: Uint8Array }): AsyncGenerator<Uint8Array> {
-    yield await get(copyOf(cid))
-  },
-})
 
 export interface ResolvedPath {
   readonly cid: CID
@@ -29,28 +20,42 @@ export interface ResolvedPath {
   readonly isInside: boolean
 }
 
-/**
- * Follows the next link on a path, and returns how many names that took. `inside` means that the names end in the block
- * itself.
- */
-async function follow(
-  get: GetBlock,
-  cid: CID,
-  names: readonly string[],
-  options: AbortOptions,
-): Promise<{ cid: CID; names: number } | 'inside' | 'missing'> {
-  const directory = cid.code === dagPb.code ? directoryBlockOf(await get(cid)) : undefined
-  if (directory !== undefined) {
-    const entry = await lookUp(get, directory, names[0] ?? '')
+/** The next link on a path, and how many names lead to it. `inside` means that the names end in the block itself. */
+type Step = { readonly cid: CID; readonly names: number } | 'inside' | 'missing'
+
+const hasEntries = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !(value instanceof Uint8Array)
+
+function stepIn({ value: root, linkOf }: Document, names: readonly string[]): Step {
+  let value = root
+  for (const [index, name] of names.entries()) {
+    if (!hasEntries(value) || !Object.prototype.propertyIsEnumerable.call(value, name)) return 'missing'
+    value = value[name]
+    const link = hasEntries(value) ? linkOf(value) : undefined
+    // A copy, because a view would keep the whole block in memory.
+    if (link !== undefined) return { cid: decodeCid(new Uint8Array(link.bytes)), names: index + 1 }
+  }
+  return 'inside'
+}
+
+function decoded<T>(cid: CID, read: () => T): T {
+  try {
+    return read()
+  } catch (err) {
+    throw badRequest(`${cid} is malformed, or nested too deeply: ${errorText(err)}`, err)
+  }
+}
+
+async function follow(get: GetBlock, cid: CID, names: readonly string[]): Promise<Step> {
+  if (cid.code === dagPb.code) {
+    const directory = directoryBlockOf(await get(cid))
+    const entry = directory && (await lookUp(get, directory, names[0] ?? ''))
     return entry === undefined ? 'missing' : { cid: entry, names: 1 }
   }
-  // The UnixFS exporter takes a backslash before a slash for an escape, so it gets no names after such a name.
-  const part = names.slice(0, names.findIndex((name) => name.endsWith('\\')) + 1 || undefined)
-  for await (const step of walkPath(`${cid}/${part.join('/')}`, blockstoreOf(get), options))
-    if (step.remainder.length < part.length)
-      return { cid: copyOf(step.cid), names: part.length - step.remainder.length }
-  // The UnixFS exporter silently ignores a name after a file.
-  return cid.code === dagPb.code || cid.code === raw.code ? 'missing' : 'inside'
+  const read = documentDecoderOf(cid)
+  if (read === undefined) return 'missing'
+  const bytes = await get(cid)
+  return decoded(cid, () => stepIn(read(bytes), names))
 }
 
 /** Follows `/ipfs/CID/a/b` through UnixFS directories, DAG-CBOR and DAG-JSON. Throws PATH_NOT_FOUND or BAD_REQUEST. */
@@ -69,13 +74,8 @@ export async function resolvePath(get: GetBlock, path: string, options: AbortOpt
   let depth = 0
   const steps = [{ cid, depth }]
   while (depth < names.length) {
-    const next = await follow(read, cid, names.slice(depth), options).catch((cause: unknown) => {
-      const last = blocks.at(-1)
-      const isBelowFile = last !== undefined && decode(last).node.type === 'file'
-      const isMissing =
-        isBelowFile || (cause instanceof Error && ['NotFoundError', 'BadPathError'].includes(cause.name))
-      throw isMissing ? new ClusterError('PATH_NOT_FOUND', { path }, { cause }) : cause
-    })
+    options.signal?.throwIfAborted()
+    const next = await follow(read, cid, names.slice(depth))
     if (next === 'missing') throw new ClusterError('PATH_NOT_FOUND', { path })
     if (next === 'inside') break
     cid = next.cid
@@ -86,16 +86,18 @@ export async function resolvePath(get: GetBlock, path: string, options: AbortOpt
   return { cid, name: names.at(-1) ?? root, steps, blocks: blocks.filter((block) => !block.cid.equals(cid)), isInside }
 }
 
-/** Describes a root block for a listing. A block that is neither a file nor a directory counts as a file. */
+/** Describes a root block for a listing. A block of CBOR or JSON counts as a file. Throws for any other that is not UnixFS. */
 export async function statOf(
-  { cid, bytes }: DagBlock,
+  block: DagBlock,
   options: AbortOptions = {},
 ): Promise<{ size: bigint; isFolder: boolean }> {
-  // The exporter reads no other block until it is asked for content.
-  const { size, type } = await exporter(
-    cid.toString(),
-    blockstoreOf(async () => bytes),
-    options,
-  )
-  return { size, isFolder: type === 'directory' }
+  options.signal?.throwIfAborted()
+  const { cid, bytes } = block
+  const read = documentDecoderOf(cid)
+  if (read !== undefined) decoded(cid, () => read(bytes))
+  if (read !== undefined || cid.code === raw.code) return { size: BigInt(bytes.length), isFolder: false }
+  const { unixFs } = decode(block).node
+  if (unixFs === undefined) throw new Error(`${cid} is not UnixFS, CBOR or JSON`)
+  const isFolder = unixFs.isDirectory()
+  return { size: isFolder ? BigInt(bytes.length) : unixFs.fileSize(), isFolder }
 }

@@ -1,6 +1,6 @@
-// Reads UnixFS DAGs. `ipfs-unixfs-exporter` is not used for downloads, because it decodes names as UTF-8, which loses
+// Reads UnixFS DAGs. `ipfs-unixfs-exporter` is not used, because it decodes names as UTF-8, which loses
 // bytes, and because it does not handle the errors of its prefetches.
-import { unixFsOf, walkInOrder } from '@cluster/connector-kit'
+import { decodePbNode, unixFsOf, walkInOrder } from '@cluster/connector-kit'
 import type { ByteRange } from '@cluster/interface'
 import * as dagPb from '@ipld/dag-pb'
 import type { UnixFS } from 'ipfs-unixfs'
@@ -36,7 +36,7 @@ const SIZE_READS_MAX = 4_096
 export function decode({ cid, bytes }: DagBlock): { node: UnixFsNode; lostSizes: readonly number[] } {
   if (cid.code === raw.code)
     return { node: { cid, bytes, type: 'file', data: bytes, size: bytes.length, links: [] }, lostSizes: [] }
-  const decoded = cid.code === dagPb.code ? dagPb.decode(bytes) : { Links: [] }
+  const decoded = cid.code === dagPb.code ? decodePbNode(bytes) : { Links: [] }
   const links = decoded.Links
   const { unixFs, message = EMPTY, lostSizes = [] } = unixFsOf(decoded) ?? {}
   if (unixFs === undefined) return { node: { cid, bytes, type: 'other', data: EMPTY, size: 0, links }, lostSizes }

@@ -1,4 +1,5 @@
 import { type AddedOutput, type CidText, ClusterError, errorText } from '@cluster/interface'
+import { checkedCid } from '@cluster/interface/forms'
 import { asyncIterableReader, createDecoder } from '@ipld/car/decoder'
 import { decode } from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
@@ -13,6 +14,8 @@ const CODECS: ReadonlySet<number> = new Set([RAW, DAG_PB, 0x71, 0x0129, 0x51, 0x
 
 /** Maximum size of a CAR section, as in Go. A larger section is treated as corrupt rather than read into memory. */
 const SECTION_MAX = 32 * 1024 * 1024
+/** The header is decoded whole, into up to 60 times its size. This has room for 25,000 roots. */
+const HEADER_MAX = 1024 * 1024
 const ZEROS = new Uint8Array(64 * 1024)
 
 type Reader = ReturnType<typeof asyncIterableReader>
@@ -52,9 +55,7 @@ async function importBlocks(
   put: PutBlock,
   { isRootLast, allocate = (size) => new Uint8Array(size) }: CarOptions,
 ): Promise<Imported> {
-  const reader = bounded(asyncIterableReader(car))
-  const decoder = createDecoder(reader)
-  const roots = await rootsOf(decoder)
+  const { reader, decoder, roots } = await open(car)
   const [root] = roots
   if (root === undefined || roots.length > 1) return refuse('only CAR files with a single root are supported')
   let bytes = 0n
@@ -72,13 +73,12 @@ async function importBlocks(
 }
 
 /** Reads the roots from the header of a CAR file, and leaves the stream open. Throws BAD_REQUEST for any other file. */
-export const carRoots = (car: AsyncIterable<Uint8Array>): Promise<readonly CID[]> =>
-  rootsOf(createDecoder(bounded(asyncIterableReader(car))))
+export const carRoots = async (car: AsyncIterable<Uint8Array>): Promise<readonly CID[]> => (await open(car)).roots
 
-const bounded = (reader: Reader): Reader => ({
+const bounded = (reader: Reader, limit: () => number): Reader => ({
   upTo: (length) => reader.upTo(length),
   async exactly(length, seek) {
-    if (length > SECTION_MAX) throw new Error(`a section of ${length} bytes is too large`)
+    if (length > limit()) throw new Error(`a section of ${length} bytes is too large`)
     return reader.exactly(length, seek)
   },
   seek: (length) => reader.seek(length),
@@ -87,9 +87,15 @@ const bounded = (reader: Reader): Reader => ({
   },
 })
 
-async function rootsOf(decoder: Decoder): Promise<readonly CID[]> {
+/** Reads the header. Throws BAD_REQUEST. */
+async function open(car: AsyncIterable<Uint8Array>) {
+  let limit = HEADER_MAX
+  const reader = bounded(asyncIterableReader(car), () => limit)
+  const decoder = createDecoder(reader)
   try {
-    return (await decoder.header()).roots
+    const { roots } = await decoder.header()
+    limit = SECTION_MAX
+    return { reader, decoder, roots: roots.map(checkedCid) }
   } catch (err) {
     return refuse(`not a CAR file: ${errorText(err)}`, err)
   }

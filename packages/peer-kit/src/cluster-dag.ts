@@ -1,4 +1,5 @@
 import { type AbortOptions, type CidText, type Pin, PinType, type StateReader } from '@cluster/interface'
+import { cidFromBytes } from '@cluster/interface/forms'
 import { hasNeeds } from '@cluster/pinset'
 import { decode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
@@ -69,5 +70,7 @@ export async function nodesAmong(
 export async function linksOf({ ipfs }: Readers, cid: CidText, options: AbortOptions): Promise<readonly CidText[]> {
   const node: unknown = decode(await ipfs.blockGet(cid, options))
   if (typeof node !== 'object' || node === null) return []
-  return Object.values(node).flatMap((link: unknown) => CID.asCID(link)?.toString() ?? [])
+  return Object.values(node)
+    .flatMap((link: unknown) => CID.asCID(link) ?? [])
+    .map(({ bytes }) => cidFromBytes(bytes))
 }

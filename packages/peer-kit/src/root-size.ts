@@ -1,3 +1,4 @@
+import { decodePbNode } from '@cluster/connector-kit'
 import type { CidText } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import * as dagPb from '@ipld/dag-pb'
@@ -10,7 +11,7 @@ export const isRaw = (cid: CidText): boolean => parseCid(cid).code === raw.code
 /** Returns undefined if the block is not valid dag-pb. IPFS reports an invalid block itself when it pins the CID. */
 export function decodeDagPb(block: Uint8Array): dagPb.PBNode | undefined {
   try {
-    return dagPb.decode(block)
+    return decodePbNode(block)
   } catch {
     return undefined
   }

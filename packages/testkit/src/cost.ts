@@ -1,4 +1,5 @@
 import { errorText } from '@cluster/interface'
+import { varint } from 'multiformats'
 
 /** For the inputs of the tests, a linear parser needs at most a tenth of this, and a quadratic one many times as much. */
 const CPU_SECONDS_MAX = 5
@@ -22,6 +23,18 @@ export function distinct(length: number, item: (id: string) => string, separator
     items.push(next)
   }
 }
+
+/** Combining marks in the wrong order, which Unicode normalization has to sort. */
+export const unsortedMarks = (length: number): string =>
+  `a${filled(length / 2, '\u0301')}${filled(length / 2, '\u0323')}`
+
+/** The bytes of a CIDv0 with a digest of `size` bytes. Its text would be in base58. */
+export const longCidV0 = (size: number): Uint8Array<ArrayBuffer> =>
+  Buffer.concat([
+    Buffer.of(0x12),
+    varint.encodeTo(size, new Uint8Array(varint.encodingLength(size))),
+    Buffer.alloc(size, 7),
+  ])
 
 /** What a parser must do with an input: return, or throw an error whose message matches. */
 export type Outcome = 'read' | RegExp

@@ -3,7 +3,7 @@ import { isCommonCid } from '../cid-text.ts'
 import type { CidText } from '../pin.ts'
 import { BASE32_LOWER, BASE32_UPPER, base32Length, fromBase32, writeBase32 } from './base32.ts'
 import { isV0, V0_TEXT_LENGTH, v0Bytes, v0Text } from './cid-v0.ts'
-import { CHARACTERS_MAX, parseCid } from './read-cid.ts'
+import { CHARACTERS_MAX, checkedCid, parseCid } from './read-cid.ts'
 
 /**
  * Converts CIDs between strings and bytes. With a million pins each CID is converted several times, and the
@@ -55,7 +55,7 @@ export const canonicalCid = (text: string): CidText => {
 export const cidFromBytes = (bytes: Uint8Array): CidText => {
   if (isV0(bytes)) return v0Text(bytes)
   if (isV1(bytes)) return v1Text(bytes)
-  return CID.decode(bytes).toString()
+  return checkedCid(CID.decode(bytes)).toString()
 }
 
 /** Whether the bytes are a CIDv1 with short varints and a digest of exactly the declared length. */

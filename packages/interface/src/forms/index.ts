@@ -12,4 +12,4 @@ export {
   peerFromBytes,
   peerToBytes,
 } from './ids.ts'
-export { CID_BASES, decodeCid, isIdentity, parseCid } from './read-cid.ts'
+export { CHARACTERS_MAX, CID_BASES, checkedCid, decodeCid, isIdentity, parseCid } from './read-cid.ts'

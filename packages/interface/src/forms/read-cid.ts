@@ -48,13 +48,23 @@ const SHA2_256 = 0x12
 const DIGEST_BYTES = 32
 
 /**
+ * Throws for a CIDv0 whose digest does not have 32 bytes. The library decodes one of any length, and then takes quadratic
+ * time to format it in base58. So call this for every CID that it has decoded from outside bytes.
+ */
+export function checkedCid<T extends CID>(cid: T): T {
+  if (cid.version === 0 && cid.multihash.size !== DIGEST_BYTES)
+    throw new RangeError(`a CIDv0 has a digest of ${cid.multihash.size} bytes instead of ${DIGEST_BYTES}`)
+  return cid
+}
+
+/**
  * Like `CID.decode`, but the result may keep `bytes`. A CID with sha2-256 gets copies of its parts instead of views: V8
  * keeps a small array in its heap, and moves it to a buffer of its own for the first view, which is slow to make and free.
  */
 export const decodeCid = (bytes: Uint8Array<ArrayBuffer>): CID => {
   const [version, codec = 0x80, hash, size] = bytes
   const isV1 = version === 1 && codec < 0x80 && hash === SHA2_256 && size === DIGEST_BYTES
-  if (!(isV1 && bytes.length === 4 + DIGEST_BYTES) && !isV0(bytes)) return CID.decode(bytes)
+  if (!(isV1 && bytes.length === 4 + DIGEST_BYTES) && !isV0(bytes)) return checkedCid(CID.decode(bytes))
   const multihash = new Digest(SHA2_256, DIGEST_BYTES, bytes.slice(-DIGEST_BYTES), isV1 ? bytes.slice(2) : bytes)
   return isV1 ? new CID(1, codec, multihash, bytes) : new CID(0, DAG_PB, multihash, bytes)
 }

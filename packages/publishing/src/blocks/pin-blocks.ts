@@ -1,4 +1,4 @@
-import { keyOf } from '@cluster/connector-kit'
+import { decodePbNode, keyOf } from '@cluster/connector-kit'
 import { type CidText, isClusterError, type Pin, PinType, type StateReader } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { linkChunks, partsOf } from '@cluster/peer-kit'
@@ -81,7 +81,7 @@ const unlessMissing = <T>({ onMissing }: WalkDeps, reading: Promise<T>): Promise
 function leafFlags(cid: CID, data: Uint8Array): readonly boolean[] {
   if (cid.code !== dagPb.code || data.length > FILE_NODE_BYTES_MAX) return []
   try {
-    const { Data, Links } = dagPb.decode(data)
+    const { Data, Links } = decodePbNode(data)
     if (Data === undefined || Links.length === 0) return []
     const { blockSizes } = UnixFS.unmarshal(Data)
     return Links.map(({ Tsize = 0 }, i) => {

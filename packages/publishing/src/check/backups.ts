@@ -4,9 +4,9 @@
  */
 
 import { parseBackupLine } from '@cluster/accounts'
+import { decodePbNode } from '@cluster/connector-kit'
 import type { CidText } from '@cluster/interface'
 import { isBackupText } from '@cluster/runtime/backup'
-import * as dagPb from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
 
 /** The first byte of a dag-pb node without links, and of one with links. */
@@ -40,7 +40,7 @@ export async function mayBeBackup(
 function fileNodeOf(block: Uint8Array, tag: number) {
   if (block[0] !== tag) return undefined
   try {
-    const { Data, Links } = dagPb.decode(block)
+    const { Data, Links } = decodePbNode(block)
     const node = Data && UnixFS.unmarshal(Data)
     return node === undefined || node.isDirectory() ? undefined : { data: node.data, first: Links[0]?.Hash }
   } catch {

@@ -1,5 +1,5 @@
 import type { CidText } from '@cluster/interface'
-import { CID_BASES } from '@cluster/interface/forms'
+import { CHARACTERS_MAX, CID_BASES } from '@cluster/interface/forms'
 import { base32 } from 'multiformats/bases/base32'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
@@ -18,6 +18,8 @@ export const cidWriter = (parameters: Parameters): ((cid: CidText) => string) =>
   // CIDv0 only exists in base58.
   const staysV0 = base === base58btc && !upgrades
   return (text) => {
+    // Only an inline block has a longer CID. Base58 and base36 would take quadratic time for it.
+    if (text.length > CHARACTERS_MAX) return text
     const cid = CID.parse(text)
     return cid.version === 0 && staysV0 ? text : cid.toV1().toString(base.encoder)
   }

@@ -1,4 +1,4 @@
-import { INLINE_DEPTH_MAX, splitForDecoding } from '@cluster/connector-kit'
+import { decodePbNode, INLINE_DEPTH_MAX, splitForDecoding } from '@cluster/connector-kit'
 import { LEVELS_MAX } from '@cluster/interface'
 import { isIdentity } from '@cluster/interface/forms'
 import { CidSet } from '@cluster/pinset'
@@ -26,7 +26,7 @@ async function directoryLinks(cid: CID, data: Uint8Array): Promise<Link[] | unde
   try {
     for (const slice of splitForDecoding(cid, data)) {
       if (slices.length > 0) await yieldToEventLoop()
-      slices.push(dagPb.decode(slice))
+      slices.push(decodePbNode(slice))
     }
     const { type, fanout = 256n } = UnixFS.unmarshal(slices.find(({ Data }) => Data)?.Data ?? new Uint8Array())
     if (type !== 'directory' && type !== 'hamt-sharded-directory') return undefined

@@ -43,7 +43,11 @@ export function encodeNode(links: readonly CID[], terms: StoredTerms | undefined
 
 export function decodeNode(data: Uint8Array): { readonly links: readonly CidText[]; readonly terms?: StoredTerms } {
   const node: unknown = dagCbor.decode(data)
-  const links = linking.safeParse(node).data?.links.flatMap((link) => CID.asCID(link)?.toString() ?? []) ?? []
+  const links =
+    linking
+      .safeParse(node)
+      .data?.links.flatMap((link) => CID.asCID(link) ?? [])
+      .map(({ bytes }) => cidFromBytes(bytes)) ?? []
   const terms = named.safeParse(node).data
   return terms === undefined ? { links } : { links, terms }
 }
