@@ -12,6 +12,7 @@ import {
   tooLarge,
   urlsOf,
 } from '@cluster/exporter/site'
+import { normalized } from '@cluster/interface'
 
 export interface RedirectsCheck {
   /** Why none of the rules applies. */
@@ -31,7 +32,7 @@ const isUnconditional = ({ origin, query, conditions = [] }: Rule): boolean =>
 
 /** Names the valid rules that an earlier rule, a file or the lack of one keeps from working. */
 function* idleRules(rules: readonly Rule[], paths: readonly string[] | undefined): Iterable<string> {
-  const keyOf = (path: string) => path.normalize().split('/').filter(Boolean).join('/')
+  const keyOf = (path: string) => normalized(path).split('/').filter(Boolean).join('/')
   const files = new Map(paths?.flatMap((path) => urlsOf(path).map((names) => [keyOf(names.join('/')), path])))
   // Statuses 200 and 404 are the usual fallbacks, which are meant to come after the files, as is a rule for all paths.
   const diverting = rules.filter(

@@ -402,5 +402,6 @@ export {
 export { decodeLossy, decodeText, notUtf8, Utf8Stream } from './text.ts'
 export { formatExpiry, formatTime, isUnsetTime, millisOf, nanosOf, parseTime, parseTypedTime } from './time.ts'
 export { jsonReplacer, withToJson } from './to-json.ts'
+export { normalized } from './unicode.ts'
 export type { VerifyOptions } from './verify.ts'
 export { dateOf, lastRunOf, termsOf, versionAt } from './versions.ts'

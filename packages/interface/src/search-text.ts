@@ -1,12 +1,11 @@
+import { normalized } from './unicode.ts'
+
 /** Ignores case, the accents of alphabets, and how Unicode composes a letter, in which macOS differs from others. */
 function folded(text: string): string {
   const lower = text.toLowerCase()
   if (/^[ -~]*$/.test(lower)) return lower
   // Composing again keeps a Korean syllable from matching the start of another.
-  return lower
-    .normalize('NFD')
-    .replace(/[\u0300-\u036f]/g, '')
-    .normalize('NFC')
+  return normalized(normalized(lower, 'NFD').replace(/[\u0300-\u036f]/g, ''))
 }
 
 /** Returns a test of whether a name contains what the user has typed. Every search for a part of a name uses it. */

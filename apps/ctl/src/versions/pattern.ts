@@ -1,13 +1,10 @@
 import { posix } from 'node:path'
+import { normalized } from '@cluster/interface'
 import ignore from 'ignore'
 
 /** Without case and accents, so that composed and decomposed names are equal too. Upper case has no final sigma. */
 const folded = (text: string): string =>
-  text
-    .toUpperCase()
-    .normalize('NFD')
-    .replace(/[\u0300-\u036f]/g, '')
-    .normalize('NFC')
+  normalized(normalized(text.toUpperCase(), 'NFD').replace(/[\u0300-\u036f]/g, ''))
 
 /**
  * Returns the test for a pattern of `find`. It takes a path in the backup `name`, in which that of a folder ends with a

@@ -1,11 +1,13 @@
 // Finds the rule of `_redirects` for a request.
 import type { IncomingHttpHeaders } from 'node:http'
 import { unescape as percentDecoded } from 'node:querystring'
-import { ClusterError } from '@cluster/interface'
+import { ClusterError, normalized } from '@cluster/interface'
 import { capturesOf, type Pattern } from './pattern.ts'
 import { encodeName, encodePath, namesOf } from './url-path.ts'
 
 const DESTINATION_MAX = 8 * 1024
+/** Each rule that matches but cannot be applied costs as much as parsing the URL of the request. */
+const SKIPPED_MAX = 100
 /** As on Netlify and in the IPFS specification, its name may have hyphens. */
 export const PLACEHOLDER = /:([A-Za-z_]\w*(?:-\w+)*)/g
 
@@ -142,7 +144,7 @@ export function applyRules(
   visit?: Visit,
   onCondition?: (condition: Condition) => void,
 ): Rule | undefined {
-  const composed = names.map((name) => name.normalize())
+  const composed = names.map((name) => normalized(name))
   let query: ReadonlyMap<string, string> | undefined
   let traits: ReturnType<typeof traitsOf> | undefined
   const holds = (condition: Condition): boolean => {
@@ -151,14 +153,20 @@ export function applyRules(
     const has = traits[condition.name]
     return condition.values.some((value) => has.has(value))
   }
+  let skipped = 0
   for (const rule of rules) {
     const captures = isAt(rule, visit) ? capturesOf(rule.from, names, composed) : undefined
     if (captures === undefined) continue
     const values = new Map(captures)
     query ??= new Map(new URLSearchParams(visit?.search))
     if (rule.query !== undefined && !addQueryValues(values, rule.query, query)) continue
-    const match = (rule.conditions ?? []).every(holds) ? applied(rule, values, names, visit) : undefined
+    if (!(rule.conditions ?? []).every(holds)) continue
+    const match = applied(rule, values, names, visit)
     if (match !== undefined) return match
+    if (++skipped > SKIPPED_MAX)
+      throw new ClusterError('BAD_REQUEST', {
+        why: `_redirects has more than ${SKIPPED_MAX} rules that lead this URL to itself, or out of their destination`,
+      })
   }
   return undefined
 }

@@ -1,5 +1,7 @@
 // The patterns of `_redirects` and `_headers`. They are not compiled to regular expressions, which could backtrack.
+
 import { unescape as decoded } from 'node:querystring'
+import { normalized } from '@cluster/interface'
 
 /** A name of a path, or a label of a host. */
 interface Part {
@@ -18,6 +20,9 @@ export interface Pattern {
 
 type Names = readonly string[]
 
+/** As for a file name. To find the text between two placeholders takes up to the product of both lengths. */
+const SEARCHED_NAME_MAX = 255
+
 /** Each placeholder with its value. That of an asterisk may be long, and is computed only if it is used. */
 export type Captures = [name: string, value: () => string][]
 
@@ -34,7 +39,7 @@ export function patternOf(text: string, separator: Pattern['separator'], placeho
     if (isSplat && pieces.length > 1) return 'may not have an asterisk and a placeholder in the same name'
     const texts = isSplat ? name.split(/\*+/) : pieces.filter((_, i) => i % 2 === 0)
     parts.push({
-      texts: texts.map((piece) => decoded(piece).normalize()),
+      texts: texts.map((piece) => normalized(decoded(piece))),
       placeholders: isSplat ? ['splat'] : pieces.filter((_, i) => i % 2 === 1),
     })
   }
@@ -54,6 +59,7 @@ export const endsWithAnyName = ({ parts }: Pattern): boolean => parts.at(-1)?.te
 function capturesInName({ texts, placeholders }: Part, name = ''): Captures | undefined {
   const [prefix = ''] = texts
   if (placeholders.length === 0) return name === prefix ? [] : undefined
+  if (placeholders.length > 1 && name.length > SEARCHED_NAME_MAX) return undefined
   const suffix = texts.at(-1) ?? ''
   if (!name.startsWith(prefix) || !name.endsWith(suffix)) return undefined
   const captures: Captures = []

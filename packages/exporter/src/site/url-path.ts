@@ -1,4 +1,4 @@
-import { ClusterError, decodePercent } from '@cluster/interface'
+import { ClusterError, decodePercent, normalized } from '@cluster/interface'
 
 /** Each name costs a block read and a search of the denylist. */
 const NAMES_MAX = 256
@@ -34,7 +34,9 @@ export const encodePath = (names: readonly string[]): string => names.map((name)
 export const joinPath = (names: readonly string[]): string => (names.length > 0 ? `/${names.join('/')}` : '')
 
 /** A name as it is, composed and decomposed. macOS treats these as one name, so a site's links may use any of them. */
-export const unicodeFormsOf = (name: string): string[] => [...new Set([name, name.normalize(), name.normalize('NFD')])]
+export const unicodeFormsOf = (name: string): string[] => [
+  ...new Set([name, normalized(name), normalized(name, 'NFD')]),
+]
 
 /** The paths under which a site serves a file: its own, and for a page, those without `.html` and `/index.html`. */
 export function urlPathsOf(names: readonly string[]): readonly string[] {

@@ -1,6 +1,8 @@
 // The `_headers` file of a site: docs/reference/site-headers.md#the-_headers-file
+
 import { domainToASCII } from 'node:url'
 import { capturesOf, encodingProblem, type Pattern, patternOf, readLines } from '@cluster/exporter/site'
+import { normalized } from '@cluster/interface'
 import { CODING_NAMES, isCoding } from '../codings.ts'
 import { confined, replaces, type SiteHeaders, takesPlaceholders, whyReserved } from './policy.ts'
 
@@ -114,7 +116,7 @@ export function headersFor(
 ): SiteHeaders | undefined {
   const result = new Map<string, string[]>()
   const labels = host.split('.')
-  const composed = names.map((name) => name.normalize())
+  const composed = names.map((name) => normalized(name))
   let [bytes, placeholders] = [0, 0]
   for (const rule of rules) {
     const ofHost = rule.host === undefined ? [] : capturesOf(rule.host, labels)
