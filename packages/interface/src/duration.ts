@@ -11,7 +11,7 @@ const UNITS: Readonly<Record<string, number>> = {
   d: 86_400e9,
 }
 /** The escapes are the two spellings of µ: the micro sign and the Greek letter. */
-const PART = /(\d+\.?\d*|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h|d)/gy
+const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h|d)/gy
 /** Go stores durations as int64 nanoseconds. */
 const MAX_NANOS = 2 ** 63
 

@@ -12,7 +12,9 @@ const AHEAD_BYTES = 1024 * 1024
  */
 export class BodyChunks implements AsyncIterator<Uint8Array> {
   readonly #stream: Readable
-  #chunks: Uint8Array[] = []
+  #chunks: (Uint8Array | undefined)[] = []
+  /** The first unread chunk. `shift` would take quadratic time for a body that is sent byte by byte. */
+  #next = 0
   #size = 0
   #ended = false
   #failure: unknown
@@ -43,12 +45,17 @@ export class BodyChunks implements AsyncIterator<Uint8Array> {
       // Wait for the end of this event-loop iteration, which may deliver more chunks.
       await yieldToEventLoop()
     }
-    const value = this.#chunks.shift()
+    const value = this.#chunks[this.#next]
     if (value === undefined) {
       if (this.#failure) throw this.#failure
       return { done: true, value }
     }
     this.#size -= value.length
+    this.#chunks[this.#next++] = undefined
+    if (2 * this.#next >= this.#chunks.length) {
+      this.#chunks = this.#chunks.slice(this.#next)
+      this.#next = 0
+    }
     if (this.#chunks.length === 0) this.#stream.resume()
     return { done: false, value }
   }
@@ -64,6 +71,7 @@ export class BodyChunks implements AsyncIterator<Uint8Array> {
   discard(): void {
     this.#stream.off('data', this.#take)
     this.#chunks = []
+    this.#next = 0
     this.#ended = true
     this.#stream.resume()
   }

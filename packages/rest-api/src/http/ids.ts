@@ -36,8 +36,10 @@ const RESOLVED_ROOT = new Set(['ipfs', 'ipld'])
  * with a CID. For an invalid path, throws BAD_REQUEST with Go's message, preceded by `prefix`.
  */
 export const parseIpfsPath = (namespace: string, rest: string, prefix = 'error parsing path: '): string => {
-  const path = `/${namespace}/${rest.replace(/\/+$/, '')}`
-  const [root = '', ...names] = rest.replace(/\/+$/, '').split('/')
+  // Without the lookbehind, the search would start again at each slash of a run.
+  const trimmed = rest.replace(/(?<!\/)\/+$/, '')
+  const path = `/${namespace}/${trimmed}`
+  const [root = '', ...names] = trimmed.split('/')
   const invalid = (why: string, cause?: unknown) =>
     badRequest(`${prefix}invalid path ${JSON.stringify(path)}: ${why}`, cause)
   if (!RESOLVED_ROOT.has(namespace)) {

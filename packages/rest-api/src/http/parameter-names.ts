@@ -2,6 +2,7 @@ import { badRequest, type ClusterError, isObject } from '@cluster/interface'
 import { DRY_RUN, PIN_OPTIONS } from '@cluster/interface/api'
 import { parseBooleanText } from './booleans.ts'
 import { copyOf, parseQuery, type Query, repeatedNames } from './query.ts'
+import { parseRequestJson } from './request-json.ts'
 
 /**
  * This module detects misspelled query parameters. Go ignores unknown parameters, so a typo creates a pin with options
@@ -191,9 +192,10 @@ export function optionsOfJson(json: Readonly<Record<string, unknown>>, onUnknown
 /** The parameters in a JSON or form body. */
 export function entriesOfBody(body: string): Iterable<readonly [string, unknown]> {
   try {
-    const json: unknown = JSON.parse(body)
+    const json = parseRequestJson(body)
     return isObject(json) ? Object.entries(json) : []
-  } catch {
+  } catch (err) {
+    if (!(err instanceof SyntaxError)) throw err
     // The body is not JSON, so try to parse it as a URL-encoded form.
     return parseQuery(body.trim())
   }

@@ -16,6 +16,7 @@ import { ListParameters } from '../http/list-parameters.ts'
 import { givenTwice } from '../http/parameter-names.ts'
 import { goTimeError, metadataOf } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
+import { parseRequestJson } from '../http/request-json.ts'
 import { metaOf, NAME_LIMIT } from './pin-body.ts'
 import type { PinStatus } from './pin-status.ts'
 
@@ -91,7 +92,7 @@ const jsonMetaOf = (query: Query): readonly (readonly [string, string])[] => {
   const text = query.get('meta')
   if (!text) return []
   try {
-    return Object.entries(metaOf(JSON.parse(text)))
+    return Object.entries(metaOf(parseRequestJson(text)))
   } catch (err) {
     return fail(`error unmarshalling 'meta' query param: ${text}: ${errorText(err)}`, err)
   }

@@ -1,6 +1,7 @@
 import { type CidText, ClusterError, errorText, type MultiaddrText } from '@cluster/interface'
 import { namesPeer, parseCidText } from '../http/ids.ts'
 import { rejectDryRun } from '../http/parameter-names.ts'
+import { parseRequestJson } from '../http/request-json.ts'
 
 /** The body of a pin request. */
 export interface PinRequest {
@@ -52,7 +53,7 @@ export const metaOf = (value: unknown, where = 'value'): Readonly<Record<string,
 
 const decode = (text: string): PinRequest => {
   if (text.trim() === '') throw new TypeError('EOF')
-  const fields = objectOf(JSON.parse(text), 'value', 'pinsvc.Pin')
+  const fields = objectOf(parseRequestJson(text), 'value', 'pinsvc.Pin')
   for (const [key, value] of Object.entries(fields)) rejectDryRun(key, JSON.stringify(value))
   const name = textOf(fields.name, 'struct field Pin.name')
   if ([...name].length > NAME_LIMIT) throw new TypeError(`pin name is over ${NAME_LIMIT} chars`)

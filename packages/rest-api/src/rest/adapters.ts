@@ -18,6 +18,7 @@ import { oneByOne } from '@cluster/runtime'
 import type { Credentials } from '../http/authentication.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
+import { parseRequestJson } from '../http/request-json.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { accountAdapters } from './accounts.ts'
 import type { Adapters, BucketRoute, RequestRoute, TokenRoute } from './adapter-types.ts'
@@ -99,11 +100,11 @@ const peerOfBody = async (request: RestRequest) => {
 /** Reads the first JSON value of the body, and ignores what follows, as Go does. */
 const firstJsonValue = (text: string): unknown => {
   try {
-    return JSON.parse(text)
+    return parseRequestJson(text)
   } catch (err) {
     const end = text.indexOf('}')
     if (end < 0) throw err
-    return JSON.parse(text.slice(0, end + 1))
+    return parseRequestJson(text.slice(0, end + 1))
   }
 }
 

@@ -16,6 +16,7 @@ import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { optionsOfJson } from '../http/parameter-names.ts'
 import type { KnownPeers } from '../http/peer-parameters.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
+import { parseRequestJson } from '../http/request-json.ts'
 
 /** Maximum length of an object. It equals the size limit for the body of a request that creates one pin. */
 const OBJECT_MAX = 64 * 1024
@@ -107,7 +108,7 @@ function checkEnd({ type: _, changes, ...others }: Json, count: number): void {
 
 /** Reads the body of `POST /bulk`. Throws BAD_REQUEST if the body is incomplete. */
 export async function* bulkLinesOf(body: AsyncIterable<Uint8Array>, deps: BodyDeps): AsyncGenerator<BulkLine> {
-  const reader = new ObjectReader({ limit: OBJECT_MAX })
+  const reader = new ObjectReader({ limit: OBJECT_MAX, parse: parseRequestJson })
   let count = 0
   let hasEnded = false
   for await (const objects of objectsOf(body, reader))

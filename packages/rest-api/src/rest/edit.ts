@@ -12,6 +12,8 @@ import { optionsOf } from './options.ts'
 /** Has room for the longest list of CIDs. */
 const BODY_LIMIT = 8 << 20
 const OPTIONS_LIMIT = 64 * 1024
+/** A thousand usual CIDs, or sixty of the longest in base58, which take a millisecond each. */
+const CHARACTERS_PER_TURN = 60_000
 
 function timeOf(text: string | undefined): UnixNanos | undefined {
   if (text === undefined) return undefined
@@ -23,7 +25,14 @@ function timeOf(text: string | undefined): UnixNanos | undefined {
 /** Yields to the event loop, since a long list would delay raft's heartbeats. */
 async function parseCids(texts: readonly string[]): Promise<readonly CidText[]> {
   const cids: CidText[] = []
-  for (const text of texts) if (cids.push(parseCidText(text)) % 1_000 === 0) await setImmediate()
+  let characters = 0
+  for (const text of texts) {
+    cids.push(parseCidText(text))
+    characters += text.length
+    if (characters < CHARACTERS_PER_TURN) continue
+    characters = 0
+    await setImmediate()
+  }
   return cids
 }
 

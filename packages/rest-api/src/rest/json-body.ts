@@ -2,9 +2,13 @@ import { badRequest, errorText } from '@cluster/interface'
 import type { BodySchema } from '@cluster/interface/api'
 import type * as z from 'zod'
 import { ZOD } from '../contract/body-zod.ts'
+import { parseRequestJson } from '../http/request-json.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 
 const BODY_LIMIT = 64 * 1024
+/** An error that listed every problem could be many times as large as the body. */
+const PROBLEMS_MAX = 10
+const PROBLEM_LENGTH_MAX = 500
 
 /** Reads a JSON body. Unknown keys and query parameters are rejected: an ignored expiry or limit would grant too much. */
 export async function bodyOf<Body extends z.ZodType>(
@@ -18,12 +22,16 @@ export async function bodyOf<Body extends z.ZodType>(
   const text = new TextDecoder().decode(await request.body(limit))
   let json: unknown
   try {
-    json = JSON.parse(text)
+    json = parseRequestJson(text)
   } catch (err) {
     throw badRequest(`error decoding request body: ${errorText(err)}`, err)
   }
   const result = bodySchema(ZOD).safeParse(json)
   if (result.success) return result.data
-  const problems = result.error.issues.map(({ path, message }) => [path.join('.'), message].filter(Boolean).join(': '))
+  const { issues } = result.error
+  const problems = issues
+    .slice(0, PROBLEMS_MAX)
+    .map(({ path, message }) => [path.join('.'), message].filter(Boolean).join(': ').slice(0, PROBLEM_LENGTH_MAX))
+  if (issues.length > PROBLEMS_MAX) problems.push(`and ${issues.length - PROBLEMS_MAX} more`)
   throw badRequest(`invalid request body: ${problems.join('; ')}`)
 }

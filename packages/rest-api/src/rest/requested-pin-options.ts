@@ -3,6 +3,7 @@ import { parseCidText } from '../http/ids.ts'
 import { addTo, optionsOfJson, PIN_NAMES, withCanonicalNames } from '../http/parameter-names.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 import { parseQuery, type Query } from '../http/query.ts'
+import { parseRequestJson } from '../http/request-json.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 
 const BODY_LIMIT = 64 * 1024
@@ -22,7 +23,7 @@ async function optionsOfBody(request: RestRequest): Promise<Query> {
   const text = new TextDecoder().decode(await request.body(BODY_LIMIT)).trim()
   if (text.startsWith('{')) {
     try {
-      const json: unknown = JSON.parse(text)
+      const json = parseRequestJson(text)
       if (!isObject(json)) return new Map()
       checkCid(json, request)
       return optionsOfJson(json)
