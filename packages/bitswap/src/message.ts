@@ -39,6 +39,7 @@ const CID_BYTES = 256
 
 const VARINT = 0
 const BYTES = 2
+const GROUP = 3
 const tag = (field: number, type: number): number => (field << 3) | type
 const MESSAGE = { wantlist: tag(1, BYTES), block: tag(3, BYTES), presence: tag(4, BYTES) }
 const WANTLIST = { want: tag(1, BYTES), isFull: tag(2, VARINT) }
@@ -144,6 +145,8 @@ function fieldsOf(bytes: Uint8Array, limit: number): Fields {
     const type = tag & 7
     if (type === BYTES) fields.push({ tag, value: input.bytes() })
     else if (type === VARINT) flags.set(tag, input.uint64() !== 0n)
+    // Bitswap has no groups, and the library would call itself for each level of them.
+    else if (type === GROUP) throw new TypeError('the message has a protobuf group')
     else input.skipType(type)
   }
   return {

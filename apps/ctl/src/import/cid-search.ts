@@ -10,7 +10,7 @@ const MISTYPED = /^[^\w,;|]*(?:qm|baf)[a-z0-9]{17}[^\s,;|]*$/i
 
 /** Whether a text is a URL or path that names content without a CID. */
 const isIpns = (text: string): boolean =>
-  /^\S*\bipns[/:]\S+$/.test(text) || (/^\S+$/.test(text) && contentPath(text)?.startsWith('/ipns/') === true)
+  /^\S+$/.test(text) && (/\bipns[/:]./.test(text) || contentPath(text)?.startsWith('/ipns/') === true)
 
 /** The canonical CID, if the whole text is a CID or its URL. */
 export function cidOf(text: string): string | undefined {

@@ -7,7 +7,7 @@ import type { Layout } from './layout.ts'
 import { holdsCid, KINDS, passedOver, readPin } from './record-pins.ts'
 
 const CTL_PIN_LS =
-  /^(?<cid>\S+) \| (?<name>.*?) ?\| (?<type>[A-Z-]+) \| Repl\. Factor: (?<min>-?\d+)(?:--(?<max>-?\d+))? \| Allocations: \[(?<peers>[^\]]*)\] \| (?<depth>Direct|Recursive)(?<rest>.*)$/
+  /^(?<cid>\S+) \| (?<name>.*?) ?\| (?<type>[A-Z-]+) \| Repl\. Factor: (?<min>-?\d+)(?:--(?<max>-?\d+))? \| Allocations: \[(?<peers>[^\]|]*)\] \| (?<depth>Direct|Recursive)(?<rest>.*)$/
 const KUBO_PIN_LS = /^(?<cid>\S+) +(?<mode>recursive|direct|indirect(?= *$| through ))(?: +(?<name>.*))?$/
 /** Among lines of another form, "direct flights.pdf" is a name. Reading it as a mode would leave content unpinned. */
 const STRAY_PIN_LS = /^(?<cid>\S+) +(?<mode>recursive|(?:in)?direct$)(?: +(?<name>.*))?$/
@@ -88,7 +88,7 @@ export function linePins(at: string, line: string, style: LineStyle, layout: Lay
   const name = words
     .filter((word) => !isListed(word))
     .join('')
-    .replaceAll(/^[\s,;|]+|[\s,;|]+$/g, '')
+    .replaceAll(/^[\s,;|]+|(?<![\s,;|])[\s,;|]+$/g, '')
   const cids = words.filter(isListed)
   return cellPins(at, cids.length === 0 ? [line] : [...cids, unquoted(name)], false, layout, 'list')
 }

@@ -73,7 +73,7 @@ export function listedCids(
   start: string,
   layout: Layout,
 ): AsyncGenerator<Read<Pin>> {
-  const lines = start.split(/\r\n?|\n/).map((line) => plain(line).replaceAll(/^ +| +$/g, ''))
+  const lines = start.split(/\r\n?|\n/).map((line) => plain(line).replaceAll(/^ +|(?<! ) +$/g, ''))
   if (lines.some((line) => OWN_TABLE.test(line)))
     throw new Error(
       'the input is the output of --table, which lacks the options of the pins: save "pin ls --json" instead',

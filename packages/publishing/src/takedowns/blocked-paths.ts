@@ -15,7 +15,7 @@ export interface BlockedPath extends ContentPath {
 export function parseBlockedPath(input: string): BlockedPath {
   if (input.length > PATH_MAX) throw badRequest(`the path has ${input.length} characters: the maximum is ${PATH_MAX}`)
   const text = input.toWellFormed()
-  const path = (takedownPathInUrl(text) ?? contentPath(text))?.replace(/(?:\/+\*)+\/*$/, '')
+  const path = (takedownPathInUrl(text) ?? contentPath(text))?.replace(/(?<![/*])(?:\/+\*)+\/*$/, '')
   if (path === undefined) throw badRequest(`${quoted(input)} is not an IPFS path: for a site, write /ipns/HOST/path`)
   const { root, rest } = splitPath(path)
   if (rest.endsWith('*'))

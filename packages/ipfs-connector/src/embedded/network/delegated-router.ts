@@ -82,7 +82,8 @@ async function* listedRecords(chunks: AsyncIterable<Uint8Array>): AsyncGenerator
 }
 
 async function* streamedRecords(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<unknown> {
-  for await (const records of jsonLines(chunks, jsonOf)) yield* records
+  // Lines are parsed one at a time, so that those after the last record that is used cost nothing.
+  for await (const lines of jsonLines(chunks, String)) for (const line of lines) yield jsonOf(String(line))
 }
 
 function jsonOf(text: string): unknown {
