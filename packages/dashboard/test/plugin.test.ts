@@ -77,3 +77,10 @@ test.each(['/ui/notes.txt', '/ui/other.js', '/ui/..%2Fpackage.json', '/ui/%2e%2e
     expect((await (await serve()).inject(url)).statusCode).toBe(404)
   },
 )
+
+test('no route takes a body, since none has a check of credentials', async () => {
+  const methods = new Set<unknown>()
+  const app = fastify().addHook('onRoute', ({ method }) => void methods.add(method))
+  await app.register(dashboard).ready()
+  expect(methods).toEqual(new Set(['GET', 'HEAD']))
+})

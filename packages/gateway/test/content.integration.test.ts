@@ -193,10 +193,12 @@ it('reports an early failure in plain text without internals, and breaks the con
     await expect(get(`/ipfs/${late}${query}`)).rejects.toMatchObject({ code: 'ECONNRESET' })
 })
 
-it('allows only reads', async () => {
+it('allows only reads, and does not wait for the body of a write', async () => {
   const { get } = await startGateway()
   for (const method of ['POST', 'PUT', 'DELETE', 'PROPFIND'])
-    expect(await get('/ipfs/bafkqaaa', {}, method)).toMatchObject({
+    expect(
+      await get('/ipfs/bafkqaaa', { 'content-type': 'application/json', 'content-length': 2 }, method),
+    ).toMatchObject({
       status: 405,
       headers: { allow: 'GET, HEAD, OPTIONS' },
     })

@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { type IncomingMessage, request } from 'node:http'
-import { type AccessToken, type ClusterApi, ClusterError, type Scope } from '@cluster/interface'
-import { ACCOUNT_HEADER } from '@cluster/interface/api'
+import { type AccessToken, type ClusterApi, ClusterError, SCOPES, type Scope } from '@cluster/interface'
+import { ACCOUNT_HEADER, type Access, missingScope, ROUTES, type Route } from '@cluster/interface/api'
 import { unlessAborted } from '@cluster/runtime'
 import { eventually, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { type FastifyInstance, fastify } from 'fastify'
@@ -9,6 +9,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { prepareScope } from '../src/http/api-scope.ts'
 import { createRestServer, restApiConfig } from '../src/index.ts'
 import { createPinningService } from '../src/pinning-service/index.ts'
+import { routesOf } from '../src/pinning-service/plugin.ts'
 import { INTERCEPTED } from '../src/proxy/handler.ts'
 import { REQUEST, TOKEN, viewOfFake, withAccounts } from './busy-accounts.ts'
 import { CID } from './busy-cluster.ts'
@@ -143,6 +144,40 @@ test.each([
   onTestFinished(() => server.stop())
   await expect(server.start()).rejects.toThrow('GET /pins declares no scope')
   expect(server.addresses).toEqual([])
+})
+
+describe('a refusal does not wait for the body', () => {
+  type Row = readonly [line: string, access: Access]
+  const rowOf = ({ method, path, access }: Pick<Route, 'method' | 'path' | 'access'>): Row => [
+    `${method} ${path.replace(':namespace', 'ipfs').replace(/:\w+|\*/g, CID)}`,
+    access,
+  ]
+  const tables = {
+    rest: [...Object.values<Route>(ROUTES).map(rowOf), ['POST /unknown', 'any']],
+    service: routesOf(async () => expect.fail('the handler has run')).map(rowOf),
+    proxy: [
+      ...INTERCEPTED.entries().map(([name, { access }]): Row => [`POST /api/v0/${name}?pin=true`, access]),
+      ['POST /api/v0/config/replace', 'admin'],
+    ],
+  } satisfies Record<string, readonly Row[]>
+
+  test.each(['rest', 'service', 'proxy'] as const)('on any route: %s', async (name) => {
+    const { ports, issue, api, view, daemon } = await setUp()
+    /** The body never ends, and the clock stands still, so a route that reads it first never responds. */
+    const statusOf = async (line: string, credentials: Headers) => {
+      const headers = { ...credentials, 'content-type': 'application/json', 'content-length': '2' }
+      const { state, sent } = begin(ports[name], line, headers, '{')
+      await expect.poll(() => state.response, { interval: 1, message: `${line} waits for its body` }).toBeDefined()
+      sent.destroy()
+      return state.response?.statusCode
+    }
+    for (const [line, access] of tables[name].filter(([, access]) => access !== 'open')) {
+      expect(await statusOf(line, {}), line).toBe(401)
+      const lacking = SCOPES.map((one) => [one]).filter((scopes) => missingScope(access, scopes) !== undefined)
+      for (const scopes of lacking) expect(await statusOf(line, issue(scopes)), `${line} with ${scopes}`).toBe(403)
+    }
+    expect([api.calls, view.calls, daemon.seen]).toEqual([[], [], []])
+  })
 })
 
 describe('a token', () => {
