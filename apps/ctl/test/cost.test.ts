@@ -12,7 +12,9 @@ const CID = 'bafkreibm6jg3ux5qumhcn2b3flc3tyu6dmlb4xa7u5bf44yegnrjhc4yeq'
 
 /** The first line decides the format. */
 const list = (text: string) =>
-  Array.fromAsync(listedCids(ReadableStream.from([Buffer.from(text)]), text.split('\n', 1).join(), new Layout()))
+  Array.fromAsync(
+    listedCids(ReadableStream.from([Buffer.from(text)]), text.split('\n', 1).join(), new Layout(() => {})),
+  )
 const line = (text: string) => list(`${CID}\n${text}\n`)
 const sideFile = (lines: string) => parseSideFile(formatSideFile({ owners: new Map(), links: new Map() }) + lines)
 const ignores = (rules: string, path: string) =>

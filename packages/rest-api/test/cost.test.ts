@@ -51,7 +51,7 @@ const requestWith = (text: string) =>
 const edit = (text: string) => bodyOf(ROUTES.editPins, requestWith(text))
 const write = new WriteParameters(ROUTES.pin.query)
 const filter = (search: string) => parseFilter(FILTER_PARAMETERS.read(search))
-const conditions = (headers: object) => selectRange({ etag: '"a"', size: 2 ** 40 }, headers, {})
+const conditions = (headers: Record<string, string>) => selectRange({ etag: '"a"', size: 2 ** 40 }, headers, {})
 
 async function bulk(body: string): Promise<void> {
   for await (const line of bulkLinesOf(streamOf(body), { clock: new VirtualClock(), resolve: async () => '' }))
