@@ -12,11 +12,12 @@ export function noteFollowing(version: PinRequest | undefined, verb: 'follows' |
   if (version && path) process.stderr.write(`${quoted(version.name)} ${verb} ${escapeForTerminal(path)}\n`)
 }
 
-/** Undefined if the peer refuses, since setting a name needs no permission to read, and reports its own errors. */
-export const newestVersion = (session: Session, name: string): Promise<PinRequest | undefined> =>
+/** Newest first. Empty if the peer refuses, since setting a name needs no permission to read, and reports its own errors. */
+export const visibleVersions = (session: Session, name: string): Promise<readonly PinRequest[]> =>
   requestsNamed(session, name).then(
-    ({ versions }) => versions[0],
-    (err: unknown): undefined => {
+    ({ versions }) => versions,
+    (err: unknown) => {
       if (!(err instanceof RestError)) throw err
+      return []
     },
   )

@@ -15,7 +15,7 @@ import {
   type Site,
   type SiteApi,
 } from '@cluster/interface'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'
 import { fakeTerminalOutput } from './terminal.ts'
@@ -147,8 +147,16 @@ describe('publish', () => {
     await publish()
     state.setError = new ClusterError('QUOTA_EXCEEDED', { quota: 'bytes', limit: 1, needed: 2 })
     expect((await publish()).stderr).toContain('--keep 1')
-    expect((await publish('--name blog --keep 1')).stderr).not.toContain('--keep')
+    expect((await publish('--name blog --keep 1 --yes')).stderr).not.toContain('--keep')
     expect(state.uploads.map(({ keep }) => keep)).toEqual([3, 'inherit', 1])
+  })
+
+  it('unpins versions for a lower --keep only with --yes, also through a peer that does not check', async () => {
+    const { state, publish } = await start()
+    state.versions = [B, C].map((cid) => versionOf(cid, { metadata: { [PinKey.fromPublish]: 'true' } }))
+    expect(await publish('--name blog --keep 1')).toMatchObject({ code: 1, stderr: expect.stringContaining('2 of 2') })
+    expect((await publish('--name blog --keep 1 --yes')).code).toBe(0)
+    expect(state.uploads).toMatchObject([{ keep: 1, isConfirmed: true }])
   })
 
   it('keeps the number of versions and the address of a name, unless it is told otherwise', async () => {
@@ -432,6 +440,18 @@ describe('add --keep', () => {
     const { api, state, folder, ctl } = await start()
     expect((await ctl(`add -r --name blog --keep 7 ${folder}`)).code).toBe(0)
     expect([state.sets, api.pinset.size]).toEqual([[{ keep: 7 }], 0])
+  })
+
+  it.each([
+    ['1,30d', '30d'],
+    ['7,30d', '7,30d'],
+    ['1,20d', '7,30d'],
+  ])('has save send 30d for a name with %s as %s, which a peer of 2.0.0 needs', async (stored, sent) => {
+    const { state, folder, ctl } = await start()
+    state.versions = [versionOf(B, { keep: 100, metadata: { [PinKey.retention]: stored } })]
+    vi.stubEnv('XDG_CACHE_HOME', join(folder, 'cache'))
+    const { code, stderr } = await ctl(`--debug save --name blog --keep 30d --wait=false ${folder}`)
+    expect([code, decodeURIComponent(/[?&]keep=([^&\s]+)/.exec(stderr)?.[1] ?? stderr)]).toEqual([0, sent])
   })
 
   it('exits with 1 if the peer refuses the content or the name', async () => {

@@ -103,6 +103,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   REQUEST_NOT_FOUND: EXIT.refused,
   BACKUPS_EXPOSED: EXIT.joinRefused,
   VERSION_REFUSED: EXIT.refused,
+  KEEP_UNCONFIRMED: EXIT.refused,
   PUBLISH_REFUSED: EXIT.refused,
   HIDDEN_ENTRIES: EXIT.refused,
   BUCKET_NOT_FOUND: EXIT.refused,

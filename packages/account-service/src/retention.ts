@@ -6,6 +6,7 @@
 import { ifSameVersions, isUnreleased, type RequestRecord, type StoredRequest, versionsOf } from '@cluster/accounts'
 import {
   type AbortOptions,
+  assertReleasesNoMore,
   BACKUP_RETENTION,
   dateOf,
   isCalendar,
@@ -31,21 +32,50 @@ const AHEAD_MAX_MS = 1_000
 export const isBackup = (versions: readonly Marked[]): boolean =>
   versions.some((version) => pinMarks(version).savedFrom !== undefined)
 
-/** The policy of a name with its next version. Throws BAD_REQUEST. */
-export function nextRetention(
-  { store: { tables } }: AccountDeps,
-  next: Name & Marked,
-  asked?: number | string,
-): Retention {
-  if (asked !== undefined) return parseRetention(asked)
-  const versions = versionsOf(tables, next.account, next.name)
-  if (versions.length === 0) return isBackup([next]) ? BACKUP_RETENTION : { last: 1 }
+/**
+ * The mark that 2.0.0 gave a backup by default. The next version gets today's default, as a mark that all peers apply.
+ * A user's own choice of that policy is therefore spelled with spaces, which 2.0.0 reads too.
+ */
+const FORMER_DEFAULT = '7,7d,5w,12m'
+const FORMER_DEFAULT_BY_CHOICE = '7 7d 5w 12m'
+
+function markOf(policy: Retention): string {
+  const text = retentionText(policy)
+  return text === FORMER_DEFAULT ? FORMER_DEFAULT_BY_CHOICE : text
+}
+
+/** The policy that a name has now. */
+export function currentRetention({ store: { tables } }: AccountDeps, { account, name }: Name): Retention {
+  const versions = versionsOf(tables, account, name)
   const policy = retentionOf(versions)
-  const { keep } = tables.named(next.account, next.name)
+  const { keep } = tables.named(account, name)
   // The version that raised `keep` may have been removed since, for example by a restore.
   return isCalendar(policy) || keep === VERSIONS_MAX || keep === versions[0]?.keep
     ? policy
     : { last: Math.max(keep, policy.last) }
+}
+
+/** The policy of a name with its next version. Throws BAD_REQUEST. */
+export function nextRetention(deps: AccountDeps, next: Name & Marked, asked?: number | string): Retention {
+  if (asked !== undefined) return parseRetention(asked)
+  const versions = versionsOf(deps.store.tables, next.account, next.name)
+  if (versions[0] === undefined) return isBackup([next]) ? BACKUP_RETENTION : { last: 1 }
+  const policy = currentRetention(deps, next)
+  const isChosen = !isBackup(versions) || pinMarks(versions[0]).retention === FORMER_DEFAULT_BY_CHOICE
+  return retentionText(policy) === FORMER_DEFAULT && !isChosen ? BACKUP_RETENTION : policy
+}
+
+/** Every new version passes this, and an upload also before it starts. Throws KEEP_UNCONFIRMED. */
+export function assertConfirmed(
+  deps: AccountDeps,
+  next: Name & Partial<Pick<RequestRecord, 'cid'>>,
+  policy: Retention,
+  { isConfirmed }: { readonly isConfirmed?: boolean | undefined },
+): void {
+  if (isConfirmed) return
+  const { account, name, cid } = next
+  const versions = versionsOf(deps.store.tables, account, name)
+  assertReleasesNoMore({ name, versions, from: currentRetention(deps, next), to: policy, cid, nowMs: deps.clock.now() })
 }
 
 /**
@@ -70,7 +100,7 @@ export function withRetention(deps: AccountDeps, next: RequestRecord, policy: Re
   const isAhead = tables.usage(next.account).latest > next.createdAt + AHEAD_MAX_MS
   const metadata = {
     ...given,
-    ...(isMarked && { [PinKey.retention]: retentionText(policy) }),
+    ...(isMarked && { [PinKey.retention]: markOf(policy) }),
     ...((isMarked || isAhead) && { [PinKey.dates]: datesOf(next, versions) }),
   }
   return { ...next, keep, metadata }

@@ -164,11 +164,15 @@ export interface RequestApi {
   /**
    * Makes a CID the current version of the named pin `wanted.name`. An older version is released once `keep` newer ones
    * are pinned. `keep` defaults to that of the previous version, or 1. `path` is the path that has resolved to the CID.
-   * The cluster ignores it.
+   * The cluster ignores it. Without `isConfirmed`, throws KEEP_UNCONFIRMED if a lower `keep` would release more versions.
    */
   set(
     wanted: WantedPin,
-    options?: { readonly keep?: number | undefined; readonly path?: string | undefined } & ChangeOptions,
+    options?: {
+      readonly keep?: number | undefined
+      readonly isConfirmed?: boolean | undefined
+      readonly path?: string | undefined
+    } & ChangeOptions,
   ): Promise<PinRequest>
   /**
    * Like `set`, with the CID that an `/ipns/` path points to. Each later change of the path becomes a version too, until
@@ -177,7 +181,7 @@ export interface RequestApi {
   follow(
     path: string,
     wanted: Omit<WantedPin, 'cid'>,
-    options?: { readonly keep?: number | undefined } & ChangeOptions,
+    options?: { readonly keep?: number | undefined; readonly isConfirmed?: boolean | undefined } & ChangeOptions,
   ): Promise<PinRequest>
   remove(id: string, options?: ChangeOptions): Promise<PinRequest>
   /** The addresses of up to `max` IPFS nodes, by node: all, or those that a new request is most likely to be allocated to. */

@@ -73,6 +73,13 @@ export const ERROR_DATA = {
   CONDITION_FAILED: z.object({ bucket: z.string(), key: z.string() }),
   BACKUPS_EXPOSED: z.object({ why: z.string() }),
   VERSION_REFUSED: z.object({ why: z.string() }),
+  KEEP_UNCONFIRMED: z.object({
+    name: z.string(),
+    from: z.string(),
+    to: z.string(),
+    count: z.number(),
+    total: z.number(),
+  }),
   PUBLISH_REFUSED: z.object({ why: z.string() }),
   HIDDEN_ENTRIES: z.object({ cid: z.string(), entries: z.string() }),
   NAME_NOT_FOUND: z.object({ name: z.string() }),

@@ -256,6 +256,11 @@ export const ERRORS: ErrorTable = {
     text: ({ why }) => why,
     fix: 'check the name and the content of the upload',
   },
+  KEEP_UNCONFIRMED: {
+    text: ({ name, from, to, count, total }) =>
+      `nothing was changed: keeping ${to} in place of ${from} would unpin ${count} of ${total} ${total === 1 ? 'version' : 'versions'} of ${JSON.stringify(name)}. Fix: omit --keep, or confirm it with --yes (in the API, confirm=true)`,
+    fix: 'keep the policy, or confirm the new one. `ipfs-cluster-ctl pin versions NAME` lists the versions',
+  },
   PUBLISH_REFUSED: {
     text: ({ why }) => why,
     fix: 'publish a copy without the private parts',

@@ -363,8 +363,10 @@ export {
   withRequesters,
 } from './requested-pin.ts'
 export {
+  assertReleasesNoMore,
   BACKUP_RETENTION,
   isCalendar,
+  keepsAllOf,
   keptTerms,
   parseRetention,
   type Retention,

@@ -41,6 +41,7 @@ const ADD_OPTIONS: Keys<AddOptions> = {
   hamtSizeEstimation: true,
   verify: true,
   keep: true,
+  isConfirmed: true,
   isIncomplete: true,
   acceptsLoss: true,
   takesOver: true,

@@ -590,9 +590,11 @@ export interface AddOptions extends PinOptions {
   verify?: boolean | undefined
   /**
    * Makes the root a version of the named pin `name`, which keeps this many versions, or those of a policy such as
-   * `7,7d,5w,12m`. With `inherit`, it keeps as many as before, or 1. Needs raft.
+   * `7,7d,5w,14m`. With `inherit`, it keeps as many as before, or 1. Needs raft.
    */
   keep?: number | string | undefined
+  /** With `keep`: the new policy may release versions that the former one keeps. Otherwise that fails with KEEP_UNCONFIRMED. */
+  isConfirmed?: boolean | undefined
   /** With `keep`: the version lacks files, so it releases no complete one. */
   isIncomplete?: boolean | undefined
   /** For a backup: the version is good, even if it has lost most of the last one. */

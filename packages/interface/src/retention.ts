@@ -2,7 +2,7 @@
 
 import type { PinRequest } from './accounts.ts'
 import { ClusterError } from './errors.ts'
-import { isIncompleteVersion, pinMarks } from './pin-kinds.ts'
+import { isIncompleteVersion, PinKey, pinMarks } from './pin-kinds.ts'
 import { type Term, termsOf } from './versions.ts'
 
 const HOUR_MS = 3_600_000
@@ -33,16 +33,21 @@ const KEPT_MAX = 95
 /** After a gap, a clock may have jumped. Its dates count once this many days in a row have a version. */
 const SETTLING_DAYS = 3
 
-export const BACKUP_RETENTION: Retention = { last: 7, daily: 7, weekly: 5, monthly: 12 }
+/** The current month is one of the 14, and the oldest has only its last day, so fewer would not reach back a year. */
+export const BACKUP_RETENTION: Retention = { last: 7, daily: 7, weekly: 5, monthly: 14 }
 
 export const isCalendar = (policy: Retention): boolean => PERIOD_RULES.some((rule) => policy[rule])
 
-/** As in `7,7d,5w,12m`. */
+/** Whether `policy` keeps every version that `other` does. */
+export const keepsAllOf = (policy: Retention, other: Retention): boolean =>
+  RULES.every((rule) => (policy[rule] ?? 0) >= (other[rule] ?? 0))
+
+/** As in `7,7d,5w,14m`. It always has the count, so that peers of 2.0.0, which imply another, read the same policy. */
 export const retentionText = (policy: Retention): string =>
   RULES.flatMap((rule) => (policy[rule] ? `${policy[rule]}${letterOf(rule)}` : [])).join(',')
 
 /** Returns the fault of a text that is no policy. */
-function readRetention(text: string): Retention | string {
+function readRetention(text: string, impliedLast = BACKUP_RETENTION.last): Retention | string {
   const policy: { [Rule in RetentionRule]?: number } = {}
   for (const part of text.trim().split(/\s*,\s*|\s+/)) {
     const [, count, letter] = /^(\d+)([a-z]?)$/.exec(part.toLowerCase()) ?? []
@@ -51,15 +56,20 @@ function readRetention(text: string): Retention | string {
     if (rule in policy) return `has two numbers for ${rule} versions`
     policy[rule] = Number(count)
   }
-  const total = Object.values(policy).reduce((sum, count) => sum + count, 0)
-  const result = { ...policy, last: policy.last || 1 }
-  if (isCalendar(result)) return total > CALENDAR_MAX ? `its numbers may add up to ${CALENDAR_MAX} at most` : result
-  return total >= 1 && total <= VERSIONS_MAX ? { last: total } : `must be from 1 to ${VERSIONS_MAX}`
+  const periods = PERIOD_RULES.reduce((sum, rule) => sum + (policy[rule] ?? 0), 0)
+  if (periods === 0) {
+    const { last = 0 } = policy
+    return last >= 1 && last <= VERSIONS_MAX ? { last } : `must be from 1 to ${VERSIONS_MAX}`
+  }
+  const last = Math.max(1, policy.last ?? Math.min(impliedLast, CALENDAR_MAX - periods))
+  return last + periods > CALENDAR_MAX
+    ? `its numbers may add up to ${CALENDAR_MAX} at most, of which at least 1 is for the last versions`
+    : { ...policy, last }
 }
 
-/** Throws BAD_REQUEST. */
-export function parseRetention(keep: number | string): Retention {
-  const policy = readRetention(String(keep))
+/** `impliedLast` is the count of a list that has none. Throws BAD_REQUEST. */
+export function parseRetention(keep: number | string, impliedLast?: number): Retention {
+  const policy = readRetention(String(keep), impliedLast)
   if (typeof policy !== 'string') return policy
   throw new ClusterError('BAD_REQUEST', { why: `keep is ${JSON.stringify(keep)}, but ${policy}` })
 }
@@ -106,6 +116,47 @@ export function keptTerms<T extends Version>(versions: readonly T[]): readonly K
     kept.push(...(grade === 0 ? own : own.slice(0, Math.max(1, KEPT_MAX - kept.length))))
   }
   return kept.sort((a, b) => b.order - a.order)
+}
+
+/** A name that is about to get a version, and with it a policy. */
+export interface PolicyChange {
+  readonly name: string
+  /** Newest first. */
+  readonly versions: readonly (Version & Pick<PinRequest, 'cid'>)[]
+  readonly from: Retention
+  readonly to: Retention
+  /** That of the next version. If it is not known yet, the content counts as new. */
+  readonly cid?: string | undefined
+  readonly nowMs: number
+}
+
+/**
+ * Throws KEEP_UNCONFIRMED if the new policy would release a version that the former one keeps. It assumes that all
+ * versions on their way get pinned, and that the next one is complete, since that releases the most.
+ */
+export function assertReleasesNoMore({ name, versions, from, to, cid, nowMs }: PolicyChange): void {
+  // A backup of 1.3.0 has the default policy in name only: so far, it has kept the seven versions of its `keep`.
+  const onlyCounted = isCalendar(from) && versions[0]?.keep === BACKUP_RETENTION.last
+  if (keepsAllOf(to, onlyCounted ? { last: BACKUP_RETENTION.last } : from)) return
+  const others = versions
+    .filter((version) => version.cid !== cid)
+    .map((version): Version => (version.status === 'failed' ? version : { ...version, status: 'pinned' }))
+  const terms = termsOf(versions.filter((version) => version.cid === cid))
+  const dates = [Math.round(nowMs), ...terms.map(({ order, date }) => `${order}:${date}`)].join(' ')
+  const releasedBy = (policy: Retention): readonly Version[] => {
+    const next: Version = {
+      createdAt: Number.MAX_SAFE_INTEGER,
+      status: 'pinned',
+      keep: VERSIONS_MAX,
+      metadata: { [PinKey.retention]: retentionText(policy), [PinKey.dates]: dates },
+    }
+    const kept = new Set(keptTerms([next, ...others]).map(({ version }) => version))
+    return others.filter((version) => !kept.has(version))
+  }
+  const [released, anyway] = [releasedBy(to), releasedBy(from)]
+  if (released.every((version) => anyway.includes(version))) return
+  const counts = { count: released.length, total: versions.length }
+  throw new ClusterError('KEEP_UNCONFIRMED', { name, from: retentionText(from), to: retentionText(to), ...counts })
 }
 
 function applied<T>(terms: readonly Term<T>[], countOf: (rule: RetentionRule) => number): readonly KeptTerm<T>[] {

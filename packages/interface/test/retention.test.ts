@@ -1,6 +1,7 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
+  assertReleasesNoMore,
   BACKUP_RETENTION,
   dateOf,
   keptTerms,
@@ -15,6 +16,7 @@ import {
 
 const DAY = 86_400_000
 const START = Date.UTC(2026, 0, 1, 3)
+const DEFAULT = retentionText(BACKUP_RETENTION)
 const day = (unixMs: number) => new Date(unixMs).toISOString().slice(0, 10)
 
 interface Night {
@@ -22,7 +24,7 @@ interface Night {
   readonly status?: RequestStatus
   readonly metadata?: Readonly<Record<string, string>>
 }
-const versionOf = (order: number, date: number, { policy = '7,7d,5w,12m', status, metadata }: Night = {}) => ({
+const versionOf = (order: number, date: number, { policy = DEFAULT, status, metadata }: Night = {}) => ({
   createdAt: order,
   keep: 100,
   status: status ?? 'pinned',
@@ -55,8 +57,12 @@ describe('a policy', () => {
   })
 
   it.each([
-    [' 7, 7D 5w,12m ', BACKUP_RETENTION],
-    ['30d', { last: 1, daily: 30 }],
+    [' 7, 7D 5w,14m ', BACKUP_RETENTION],
+    ['30d', { last: 7, daily: 30 }],
+    ['1y', { last: 7, yearly: 1 }],
+    ['1,1y', { last: 1, yearly: 1 }],
+    ['0,1y', { last: 1, yearly: 1 }],
+    ['88d', { last: 2, daily: 88 }],
     ['100', { last: 100 }],
     ['3,0d', { last: 3 }],
   ])('may be typed as %j', (text, policy) => expect(parseRetention(text)).toEqual(policy))
@@ -68,11 +74,13 @@ describe('a policy', () => {
     ['7d,8d', 'two numbers for daily'],
     ['0', 'from 1 to 100'],
     ['101', 'from 1 to 100'],
+    ['0d', 'from 1 to 100'],
+    ['90d', 'add up to 90'],
     ['365d', 'add up to 90'],
   ])('is refused as %j', (text, why) => expect(() => parseRetention(text)).toThrow(why))
 
   it.each([
-    ['the former default of save', [[7]], '7,7d,5w,12m'],
+    ['the former default of save', [[7]], '7,7d,5w,14m'],
     ['an explicit 7', [[7, '7']], '7'],
     ['another count', [[3]], '3'],
     ['a version that 1.3.0 has added', [[100], [100, '1,30d']], '1,30d'],
@@ -89,15 +97,25 @@ describe('a policy', () => {
 })
 
 describe('the default policy', () => {
-  it('keeps the last week, and the ends of 5 weeks and 12 months', () => {
+  it('keeps the last week, and the ends of 5 weeks and 14 months', () => {
     expect(keptTerms(YEAR).map(({ date, rules }) => `${day(date)} ${rules.join()}`)).toEqual([
       '2027-02-04 last,daily,weekly,monthly',
       ...['02-03', '02-02', '02-01'].map((date) => `2027-${date} last,daily`),
       '2027-01-31 last,daily,weekly,monthly',
       ...['01-30', '01-29'].map((date) => `2027-${date} last,daily`),
       ...['01-24', '01-17', '01-10'].map((date) => `2027-${date} weekly`),
-      ...'12-31 11-30 10-31 09-30 08-31 07-31 06-30 05-31 04-30 03-31'.split(' ').map((date) => `2026-${date} monthly`),
+      ...'12-31 11-30 10-31 09-30 08-31 07-31 06-30 05-31 04-30 03-31 02-28 01-31'
+        .split(' ')
+        .map((date) => `2026-${date} monthly`),
     ])
+  })
+
+  it('reaches back a full year in each of 800 nights, once the backup is that old', () => {
+    let versions = YEAR
+    for (const date of nights(400, 800)) {
+      versions = after([date], versions)
+      expect((date - Math.min(...versions.map(dateOf))) / DAY, day(date)).toBeGreaterThanOrEqual(366)
+    }
   })
 
   it('loses only the same day to a burst of runs', () => {
@@ -112,7 +130,7 @@ describe('the default policy', () => {
   ])('loses nothing to a year of versions that are %s', (_, night) => {
     const now = after(nights(400, 400), YEAR, night)
     expect(lost(YEAR, now)).toEqual([])
-    expect(now.length).toBeLessThanOrEqual(YEAR.length + 7 + 7 + 5 + 12)
+    expect(now.length).toBeLessThanOrEqual(YEAR.length + 7 + 7 + 5 + 14)
   })
 
   it('keeps a year of a folder that always has an unreadable file, whatever it loses later', () => {
@@ -150,8 +168,35 @@ describe('the default policy', () => {
   })
 })
 
+describe('a change of policy', () => {
+  const change = (stored: readonly Version[], to: string) => () => {
+    const versions = stored.map((version) => ({ ...version, cid: `${version.createdAt}` }))
+    const nowMs = Math.max(...versions.map(dateOf)) + DAY
+    assertReleasesNoMore({ name: 'docs', versions, from: retentionOf(versions), to: parseRetention(to), nowMs })
+  }
+
+  it('counts the versions that it would release', () => {
+    expect(change(YEAR, '3')).toThrow(`${YEAR.length - 2} of ${YEAR.length} versions`)
+  })
+
+  it('counts those that are about to be pinned', () => {
+    expect(change(after(nights(1, 1), after(nights(0, 1)), { status: 'pinning' }), '2')).toThrow('1 of 2 versions')
+  })
+
+  it('needs no confirmation for the version that the night displaces anyway', () => {
+    expect(change(after(nights(0, 40)), '7,7d,5w,3m')).not.toThrow()
+  })
+
+  it('needs none for a backup of 1.3.0 that goes on keeping seven', () => {
+    const metadata = { [PinKey.savedFrom]: 'host:/home', [PinKey.retention]: '' }
+    const week = nights(0, 7).map((date) => ({ ...versionOf(date, date, { metadata }), keep: 7 }))
+    expect(change(week.toReversed(), '7')).not.toThrow()
+    expect(change(week.toReversed(), '6')).toThrow('2 of 7 versions')
+  })
+})
+
 it('leaves room for the next version under the largest policy', () => {
-  const policy = '90d'
+  const policy = '89d'
   const full = after(nights(0, 90), [], { policy })
   const now = after(nights(90, 20), full, { policy, metadata: { [PinKey.incomplete]: 'true' } })
   expect(lost(full, now)).toEqual([])

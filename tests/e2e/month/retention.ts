@@ -1,4 +1,4 @@
-/** A model of the default policy `7,7d,5w,12m`, written from docs/reference/retention.md. It shares no code with the peers. */
+/** A model of the default policy `7,7d,5w,14m`, written from docs/reference/retention.md. It shares no code with the peers. */
 
 export interface Dated {
   /** The midnight in UTC with which its day has begun. */
@@ -13,7 +13,7 @@ const LAST = 7
 const PERIODS: readonly (readonly [count: number, periodOf: (date: Date) => string | number])[] = [
   [7, (date) => date.getTime()],
   [5, mondayOf],
-  [12, (date) => date.toISOString().slice(0, 'YYYY-MM'.length)],
+  [14, (date) => date.toISOString().slice(0, 'YYYY-MM'.length)],
 ]
 const SETTLING_DAYS = 3
 

@@ -35,9 +35,9 @@ it('a burst of runs leaves the last seven, and pin versions says why each is kep
     .poll(async () => (await peer.ctlOk('pin', 'versions', 'burst')).match(/Kept: (last|no)/g))
     .toHaveLength(7)
   expect(await peer.ctlOk('pin', 'versions', 'burst')).toMatch(
-    /^.*Keep: 7,7d,5w,12m \| Kept: last, daily, weekly, monthly\n/,
+    /^.*Keep: 7,7d,5w,14m \| Kept: last, daily, weekly, monthly\n/,
   )
-  await peer.ctlOk('save', '--keep', '7', path)
+  await peer.ctlOk('save', '--keep', '7', '--yes', path)
   expect(await peer.ctlOk('pin', 'versions', 'burst')).toMatch(/^.*Keep: 7 \| Kept: last\n/)
 })
 

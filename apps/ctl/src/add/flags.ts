@@ -8,6 +8,7 @@ import { expireArgument, metadataArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { ignoreFlags, replicationFlag } from '../commands/upload-command.ts'
 import { addWaitFlags, pinOptionFlags } from '../flags.ts'
+import { yesFlag } from '../versions/confirm-keep.ts'
 
 const FORMATS = ['unixfs', 'car'] as const
 const LAYOUTS = ['balanced', 'trickle'] as const
@@ -28,10 +29,15 @@ function profileOf(name: string) {
 }
 
 /** A count stays a number, which all releases understand. */
-const keepFlag = Flags.custom<number | string>({
+function keepOf(text: string): number | string {
+  const policy = parseRetention(text)
+  return isCalendar(policy) ? retentionText(policy) : policy.last
+}
+
+const keepFlag = Flags.custom<string>({
   parse: async (text) => {
-    const policy = parseRetention(text)
-    return isCalendar(policy) ? retentionText(policy) : policy.last
+    parseRetention(text)
+    return text
   },
 })
 
@@ -53,8 +59,9 @@ export const addFlags = {
   keep: keepFlag({
     helpValue: 'POLICY',
     description:
-      'Make a version of --name, and keep this many, or one for so many hours, days, weeks, months and years, as in 3,24h,7d,5w,12m,2y. Needs raft',
+      'Make a version of --name, and keep this many, or one for so many hours, days, weeks, months and years, as in 3,24h,7d,5w,12m,2y. A list without a plain number also keeps the last 7. Needs raft',
   }),
+  ...yesFlag,
   reread: Flags.boolean({
     description: 'With --keep: also read the files that seem unchanged, and have the peers check their copies',
   }),
@@ -121,7 +128,7 @@ export function addOptions(flags: AddFlags, nowMs: number, hasSeveral: boolean) 
     replicationFactorMin: flags.replication || flags['replication-min'],
     replicationFactorMax: flags.replication || flags['replication-max'],
     name: flags.name,
-    keep: flags.keep,
+    keep: flags.keep === undefined ? undefined : keepOf(flags.keep),
     expireAt: expireArgument(flags['expire-in'], nowMs),
     metadata: metadataArgument(flags.metadata),
     local: flags.local,

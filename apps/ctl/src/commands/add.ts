@@ -111,9 +111,10 @@ every peer, and 0 the cluster's default. Unlike in "pin add", -r is short for
       ...(await this.naming(session, paths, given)),
       ...(await input.sizeHints(given)),
     }
-    const version = given.keep === undefined ? undefined : await planVersion(session, options, this.versionCause)
+    const asked = { ...options, yes: flags.yes, readsStdin: !paths.every(isLocal) }
+    const version = given.keep === undefined ? undefined : await planVersion(session, asked, this.versionCause)
     const upload: Backup['upload'] = (sources, final) =>
-      this.#upload(session, input, { sources, options: final }, flags)
+      this.#upload(session, input, { sources, options: { ...final, ...version?.consent } }, flags)
     const { host } = this.effectiveFlags(flags)
     const isRepeatable = paths.every(isLocal)
     const attempts = { onWarning: input.warn, prepareResend: () => isRepeatable && this.#hasSkipped }

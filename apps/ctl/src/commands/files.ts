@@ -13,6 +13,7 @@ import { currentPin, type NamedPin, quoted, resolveContent } from '../pin-names.
 import { isLocal, nameOf } from '../sources.ts'
 import { StatusLine } from '../status-line.ts'
 import { UploadProgress } from '../upload-progress.ts'
+import { yesFlag } from '../versions/confirm-keep.ts'
 import type { GlobalFlags, Session } from './base-command.ts'
 import { failIfIncomplete, ignoreFlags, UploadCommand } from './upload-command.ts'
 
@@ -22,6 +23,7 @@ const ROOT_ONLY = { quiet: false, quieter: true, 'no-stream': false }
 
 const editFlags = {
   keep: Flags.integer({ min: 1, max: 100, description: 'How many versions to keep. Default: as many as before, or 1' }),
+  ...yesFlag,
   ...addWaitFlags,
 }
 
@@ -46,10 +48,14 @@ abstract class EditCommand extends UploadCommand {
     const session = await this.session(flags)
     const { client, out } = session
     const attemptsMax = edit.source === undefined || isLocal(edit.source) ? ATTEMPTS_MAX : 1
+    const { keep = 'inherit' } = flags
+    let { yes } = flags
     let seen: ContentEntry | undefined
     for (let attempt = 1; ; attempt++) {
       const { name, pin, path } = await locate(session, edit)
-      const version = await planVersion(session, { name, noPin: false }, edit.command)
+      const asked = { name, noPin: false, keep, yes, readsStdin: attemptsMax === 1 }
+      const version = await planVersion(session, asked, edit.command)
+      yes ||= version.consent.isConfirmed === true
       const folder = await openFolder(client, pin.cid, path, { isRemoval: edit.source === undefined })
       if (attempt > 1 && folder.existing?.cid !== seen?.cid)
         throw new ClientError(
@@ -60,7 +66,7 @@ abstract class EditCommand extends UploadCommand {
       const input = await edit.prepare(folder)
       const line = input?.line ?? new StatusLine()
       const progress = new UploadProgress(line)
-      const options = { ...optionsOf(pin, folder), name, keep: flags.keep ?? ('inherit' as const), ifCurrent: pin.cid }
+      const options = { ...optionsOf(pin, folder), ...version.consent, name, keep, ifCurrent: pin.cid }
       try {
         const added = client.add(progress.sources(folder.sources(input?.sources())), options, {
           onProgress: progress.onBlocks,

@@ -22,7 +22,7 @@ import { allocationsArgument } from '../peer-arguments.ts'
 import { quoted } from '../pin-names.ts'
 import { type Job, type LocalContent, rulesOf, type Upload } from '../publish/job.ts'
 import { cidUrls, finishOrdinaryPin, pinNameOf } from '../publish/ordinary-pin.ts'
-import { DEFAULT_KEEP, needsSite, type Plan, planOf } from '../publish/plan.ts'
+import { DEFAULT_KEEP, type KeepFlags, needsSite, type Plan, planOf } from '../publish/plan.ts'
 import { refuseHiddenByRules } from '../publish/rule-files.ts'
 import { SERVES_ALL, SERVES_ALL_FIX } from '../publish/shares.ts'
 import { type SiteFiles, siteFiles } from '../publish/site-files.ts'
@@ -44,6 +44,7 @@ import { requireRaft, requireScopes, VERSION_SCOPES } from '../requirements.ts'
 import { StatusLine } from '../status-line.ts'
 import { requireGateway, requireRoute } from '../unknown-route.ts'
 import { UploadProgress } from '../upload-progress.ts'
+import { yesFlag } from '../versions/confirm-keep.ts'
 import { versionIdOf } from '../wait.ts'
 import type { Session } from './base-command.ts'
 import { failIfIncomplete, ignoreFlags, replicationFlag, UploadCommand } from './upload-command.ts'
@@ -100,6 +101,7 @@ $ ipfs-cluster-ctl sites rollback blog`
       min: 1,
       description: `Number of pinned versions to keep. Default: as before, or ${DEFAULT_KEEP}`,
     }),
+    ...yesFlag,
     'expire-in': Flags.string({
       helpValue: 'DURATION',
       description: 'Take the link offline after this time, such as 24h. The content stays pinned. Not with --name',
@@ -149,20 +151,20 @@ $ ipfs-cluster-ctl sites rollback blog`
     }
     for (const text of local?.notes ?? rulesOf(job).notes) note(text)
     if (wanted === undefined) await this.#asOrdinaryPin(job, await pinNameOf(job))
-    else await this.#asNamed(job, wanted, flags.keep)
+    else await this.#asNamed(job, wanted, flags)
     if ('isObject' in content)
       note(
         'Overwriting or deleting the object does not change the link, which serves this content until it is stopped.',
       )
   }
 
-  async #asNamed(job: Job, wanted: WantedSite, wantedKeep: number | undefined): Promise<void> {
+  async #asNamed(job: Job, wanted: WantedSite, flags: KeepFlags): Promise<void> {
     if (needsSite(job, wanted)) await requireRaft(job, 'a site', 'omit --name and its flags, to get the URL of the CID')
     else if ((await job.client.ready()).sync !== undefined)
       return this.#asOrdinaryPin(job, wanted.name, 'a site needs raft, but this cluster is in crdt mode')
     let plan: Plan
     try {
-      plan = await planOf(job, wanted, wantedKeep)
+      plan = await planOf(job, wanted, flags)
     } catch (err) {
       if (!isUnsupported(err) || needsSite(job, wanted)) throw err
       return this.#asOrdinaryPin(job, wanted.name, err.message)
@@ -191,13 +193,17 @@ $ ipfs-cluster-ctl sites rollback blog`
   }
 
   /** Returns the new version. */
-  async #setVersion(job: Job, { name, keep, hasSite }: Plan): Promise<Pick<PinRequest, 'id' | 'name' | 'cid'>> {
+  async #setVersion(
+    job: Job,
+    { name, keep, consent, hasSite }: Plan,
+  ): Promise<Pick<PinRequest, 'id' | 'name' | 'cid'>> {
     const { client, content, gateway, replication } = job
     // Only the peer knows the CID of an upload, and puts it in the place of `true`.
     const byCid = !hasSite && gateway.isPublishedOnly && { [PinKey.published]: 'cid' in content ? content.cid : 'true' }
     const metadata = { [PinKey.fromPublish]: 'true', ...byCid, ...hiddenConsent(job.allowsHidden) }
-    if ('cid' in content) return client.setNamedPin(name, content.cid, { ...replication, metadata }, { keep })
-    const upload = await this.#upload(job, content.files, { name, keep: keep ?? 'inherit', metadata })
+    if ('cid' in content)
+      return client.setNamedPin(name, content.cid, { ...replication, metadata }, { keep, ...consent })
+    const upload = await this.#upload(job, content.files, { name, keep: keep ?? 'inherit', ...consent, metadata })
     failIfIncomplete(upload.singleCopy, upload.singleCopy && UNFINISHED)
     return { id: versionIdOf(upload), name, cid: upload.cid }
   }

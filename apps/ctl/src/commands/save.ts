@@ -1,5 +1,15 @@
 import { Flags } from '@cluster/cli'
-import { type AddOptions, BACKUP_RETENTION, PinKey, pinMarks, retentionText } from '@cluster/interface'
+import {
+  type AddOptions,
+  BACKUP_RETENTION,
+  isCalendar,
+  PinKey,
+  type PinRequest,
+  parseRetention,
+  pinMarks,
+  retentionOf,
+  retentionText,
+} from '@cluster/interface'
 import { type AddFlags, addFlags, BACKUP_CHUNKER } from '../add/flags.ts'
 import { machineMark, sourceOf } from '../add/source.ts'
 import { ClientError } from '../client-error.ts'
@@ -29,7 +39,7 @@ const DEFAULTS: Readonly<Record<string, unknown>> = {
 const EVERY_MIN_MS = 1_000
 
 /** The help lists only these flags. */
-const LISTED: readonly string[] = ['keep', 'ignore', 'ignore-rules-path', 'reread', 'verify', 'replication']
+const LISTED: readonly string[] = ['keep', 'yes', 'ignore', 'ignore-rules-path', 'reread', 'verify', 'replication']
 
 const flags = Object.entries(addFlags).map(([name, flag]) => [
   name,
@@ -58,11 +68,12 @@ these defaults; turn one off as in --hidden=false:
 
   -r -Q --hidden --preserve-mode --preserve-mtime
   --raw-leaves --cid-version 1 --chunker buzhash
-  --keep 7,7d,5w,12m --wait --wait-timeout 6h
+  --keep 7,7d,5w,14m --wait --wait-timeout 6h
 
 That keeps the last 7 versions, and the newest of each of 7 days, 5 weeks and
-12 months. A name keeps its policy until you give another --keep. A token needs
-the scope "unpin" only to change it, and for --accept.
+14 months. A name keeps its policy until you give another --keep. If that would
+unpin more versions, the command says how many and asks, and a script needs
+--yes. A token needs the scope "unpin" only for a lower policy, and for --accept.
 A file is read only if its size, times or inode have changed since the last run.
 
 Sockets, pipes, devices and files that vanish are skipped, and a file that
@@ -113,15 +124,25 @@ store the version.`
       ...(flags.every !== undefined && { [PinKey.savedEvery]: `${everyArgument(flags.every)}` }),
       ...(isKeepGiven && { [PinKey.retention]: `${options.keep}` }),
     }
+    const asked = repeatsFormerPolicy(flags.keep, versions) ? flags.keep : options.keep
     return {
       name,
       // A plain 7 asks for the default policy, and is one that a peer of 1.3.0 understands.
-      keep: isKeepGiven ? options.keep : versions.length === 0 ? BACKUP_RETENTION.last : 'inherit',
+      keep: isKeepGiven ? asked : versions.length === 0 ? BACKUP_RETENTION.last : 'inherit',
       metadata: { ...options.metadata, ...marks },
       ...(flags.accept && { acceptsLoss: true }),
       ...(flags['take-over'] && { takesOver: true }),
     }
   }
+}
+
+/**
+ * In 2.0.0, a list without a count kept one last version. A name that got its policy so is sent the list as typed: a
+ * peer of 2.0.0 would take the count for a change, which needs the scope `unpin`, and a later peer adds it.
+ */
+function repeatsFormerPolicy(typed: string | undefined, versions: readonly PinRequest[]): boolean {
+  const stored = retentionOf(versions)
+  return typed !== undefined && isCalendar(stored) && retentionText(parseRetention(typed, 1)) === retentionText(stored)
 }
 
 function everyArgument(text: string): number {

@@ -1,6 +1,7 @@
-import { type PinRequest, pinMarks, type Site, type WantedSite } from '@cluster/interface'
+import { type AddOptions, type PinRequest, pinMarks, type Site, type WantedSite } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import { quoted, requestsNamed } from '../pin-names.ts'
+import { confirmKeep } from '../versions/confirm-keep.ts'
 import { type Job, rulesOf } from './job.ts'
 import { refuseHiddenByRules } from './rule-files.ts'
 import { setSite, sitesOf } from './sites.ts'
@@ -9,10 +10,16 @@ import { NO_SUBDOMAINS, requireCidUrls, requireSiteUrl, SUBDOMAINS_FIX } from '.
 /** Enough for a rollback, even after a second bad version. */
 export const DEFAULT_KEEP = 3
 
+export interface KeepFlags {
+  readonly keep: number | undefined
+  readonly yes: boolean
+}
+
 /** What is to happen to a named pin. */
 export interface Plan {
   readonly name: string
   readonly keep: number | undefined
+  readonly consent: Pick<AddOptions, 'isConfirmed'>
   /** The address to add. */
   readonly site: WantedSite | undefined
   readonly hasSite: boolean
@@ -29,7 +36,7 @@ export const needsSite = ({ gateway }: Job, site: WantedSite | undefined): boole
   hasAddress(site) || site?.hasListings === false || gateway.isPublishedOnly === true
 
 /** Checks all that can be checked before the upload. */
-export async function planOf(job: Job, wanted: WantedSite, keep: number | undefined): Promise<Plan> {
+export async function planOf(job: Job, wanted: WantedSite, { keep, yes }: KeepFlags): Promise<Plan> {
   const { name, label, host, hasListings } = wanted
   const { gateway } = job
   const { hasSubdomains } = gateway
@@ -58,6 +65,7 @@ export async function planOf(job: Job, wanted: WantedSite, keep: number | undefi
   return {
     name,
     keep: keep ?? (previous ? undefined : DEFAULT_KEEP),
+    consent: await confirmKeep(versions, { keep, yes, cid: 'cid' in job.content ? job.content.cid : undefined }),
     site,
     hasSite: isPublished || !!site,
     existing: sites,

@@ -63,14 +63,17 @@ import {
 } from '../following.ts'
 import { makeNewest } from '../newest.ts'
 import { checkedPin, freshId, type Put, place, plainId, recordOfPin, versionId, withShardFactors } from '../plan.ts'
-import { nextRetention, releaseOutdated, withRetention } from '../retention.ts'
+import { assertConfirmed, nextRetention, releaseOutdated, withRetention } from '../retention.ts'
 import { publicPage, publicRequest } from '../shapes.ts'
 import { assertMayName } from './foreign-uploads.ts'
 
 const ID = /^[0-9a-f]{32}$/
 const PAGE = 1_000
 
-type VersionOptions = { readonly keep?: number | string | undefined } & ChangeOptions
+type VersionOptions = {
+  readonly keep?: number | string | undefined
+  readonly isConfirmed?: boolean | undefined
+} & ChangeOptions
 
 type PlanOptions = { isDryRun?: boolean | undefined; allocations?: readonly PeerId[] } & ChangeOptions & Provenance
 
@@ -173,6 +176,7 @@ export class AccountRequests implements RequestApi {
     await this.deps.policy.catchUp(options)
     const [current] = versionsOf(tables, this.name, name)
     const policy = nextRetention(this.deps, { account: this.name, name, metadata: wanted.metadata ?? {} }, options.keep)
+    assertConfirmed(this.deps, { account: this.name, name, cid: wanted.cid }, policy, options)
     // Sharded content has the factors of its shards.
     const isSharded = (await this.deps.state.get(wanted.cid))?.type === PinType.meta
     const factors = isSharded ? {} : inheritedFactors(wanted, current, this.deps.store.account(this.name).quota)

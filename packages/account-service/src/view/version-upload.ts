@@ -1,6 +1,5 @@
 /** An upload that becomes a version of a named pin (docs/reference/accounts.md#uploading-a-version). */
 
-import { isDeepStrictEqual } from 'node:util'
 import { higher, ifSameVersions, isUnreleased, outdatedByNext, type StoredRequest, versionsOf } from '@cluster/accounts'
 import {
   type AddOptions,
@@ -14,6 +13,7 @@ import {
   isClusterError,
   isIncompleteVersion,
   isUnsetTime,
+  keepsAllOf,
   millisOf,
   type PeerId,
   type Pin,
@@ -28,7 +28,7 @@ import { holdersOf } from '@cluster/peer-kit'
 import { assertSameSource, marksOfUpload, onlyRenews, withVersionMarks } from '../backup-marks.ts'
 import { withoutFollowing } from '../following.ts'
 import { checkedPin, versionId } from '../plan.ts'
-import { isBackup, nextRetention, storedKeep } from '../retention.ts'
+import { assertConfirmed, currentRetention, isBackup, nextRetention, storedKeep } from '../retention.ts'
 import type { Pinned } from '../upload-owner.ts'
 import type { AccountRequests } from './requests.ts'
 import type { Sized } from './version-size.ts'
@@ -79,6 +79,7 @@ export async function beginVersion(
   await store.assertSupported(options)
   const first = await review({ requests, given, options })
   const { versions, edited } = first
+  assertConfirmed(deps, { account, name }, first.policy, given)
   if (isBackup([given, ...versions])) await store.assertMaySave(account, options)
   const previous = edited ?? versions[0]
   const factors = inheritedFactors(given, previous, store.account(account).quota)
@@ -137,7 +138,7 @@ async function review({ requests, given, options }: Wanted, root?: CidText): Pro
   const same = versions.find((version) => version.id === id)
   const asked = askedOf(given)
   const policy = nextRetention(deps, { ...given, account }, asked)
-  const keepsPolicy = () => isDeepStrictEqual(policy, nextRetention(deps, { ...given, account }))
+  const keepsPolicy = () => keepsAllOf(policy, currentRetention(deps, { account, name }))
   const [newest] = versions
   const onlyAdds = newest === undefined || (isBackup(versions) && keepsPolicy() && !weakens(given, newest))
   if (!onlyAdds || !isBackup([given]) || ifCurrent !== undefined) requests.need('unpin')
@@ -176,9 +177,9 @@ async function commit({ requests, given, options }: Wanted, plan: Plan, uploaded
   const lacksFiles = given.isIncomplete || loss !== undefined || isIncompleteVersion(edited ?? given)
   const metadata = withVersionMarks(marked, given, { isIncomplete: lacksFiles && !repeatsComplete })
   const version = withoutFollowing({ ...given, cid, metadata, userAllocations: [] })
-  const keep = retentionText(plan.policy)
+  const asked = { keep: retentionText(plan.policy), isConfirmed: given.isConfirmed }
   const planPut = async () => {
-    const put = await requests.planVersion(version, { ...options, keep, allocations, isUpload: true })
+    const put = await requests.planVersion(version, { ...options, ...asked, allocations, isUpload: true })
     const operation = same && onlyRenews(same, put.request) ? undefined : put.operation
     return { ...put, operation, request: { ...put.request, ...sized } }
   }

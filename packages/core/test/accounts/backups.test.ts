@@ -31,7 +31,6 @@ async function start() {
   const list = async () => (await owner.requests.list({ name: 'docs' })).requests
   return {
     cluster,
-    session,
     owner,
     wall,
     list,
@@ -47,6 +46,14 @@ async function start() {
     /** Newest first. Incomplete ones end with a question mark. */
     texts: async () => (await list()).map((each) => `${each.metadata.text}${isIncompleteVersion(each) ? '?' : ''}`),
     policy: async () => retentionText(retentionOf(await list())),
+    /** Gives the only version the marks that an earlier release has written. */
+    async remark(marks: Readonly<Record<string, string>>) {
+      const [line = ''] = (await backupOf(cluster)).split('\n').filter((each) => each.startsWith('{"request"'))
+      const { request } = JSON.parse(line)
+      const former = { ...request, metadata: { text: request.metadata.text, ...SOURCE, ...marks } }
+      const put = { type: 'put', how: 'update', request: former, allocations: [] }
+      await run(session.accountLog?.commit([JSON.stringify(put)]) ?? expect.unreachable())
+    },
   }
 }
 
@@ -90,17 +97,13 @@ describe('retention', () => {
     const sources = ReadableStream.from([{ type: 'file' as const, path: 'f', content: content() }])
     await run(Array.fromAsync(owner.add(sources, addOptions({ name: 'docs', keep: 'inherit', metadata: SOURCE }))))
     await save('third')
-    expect([await policy(), (await list()).length]).toEqual(['7,7d,5w,12m', 2])
+    expect([await policy(), (await list()).length]).toEqual(['7,7d,5w,14m', 2])
   })
 
   it('gives a backup of 1.3.0 the calendar', async () => {
-    const { cluster, session, save, texts, wall } = await start()
+    const { remark, save, texts, wall } = await start()
     await save('old', { keep: 7, metadata: { [PinKey.retention]: '7' } })
-    const [line = ''] = (await backupOf(cluster)).split('\n').filter((each) => each.startsWith('{"request"'))
-    const { request } = JSON.parse(line)
-    const former = { ...request, metadata: { text: 'old', ...SOURCE } }
-    const put = { type: 'put', how: 'update', request: former, allocations: [] }
-    await run(session.accountLog?.commit([JSON.stringify(put)]) ?? expect.unreachable())
+    await remark({})
     wall.ms += DAY
     for (const text of 'abcdefg') await save(text)
     expect(await texts()).toEqual([...'gfedcba', 'old'])
@@ -116,9 +119,9 @@ describe('retention', () => {
     const { save, owner, policy } = await start()
     await save('a')
     await expect(save('b', night)).rejects.toMatchObject({ code: 'SCOPE_MISSING' })
-    await save('c', { keep: '7,7d,5w,12m', metadata: { [PinKey.retention]: '1', [PinKey.dates]: '1' } })
-    expect(await policy()).toBe('7,7d,5w,12m')
-    await save('b', { ...night, as: owner })
+    await save('c', { keep: '7,7d,5w,14m', metadata: { [PinKey.retention]: '1', [PinKey.dates]: '1' } })
+    expect(await policy()).toBe('7,7d,5w,14m')
+    await save('b', { ...night, as: owner, isConfirmed: true })
   })
 
   it('does not let such a token add to a name that is no backup', async () => {
@@ -130,7 +133,7 @@ describe('retention', () => {
   it('applies a lower policy at once, also after a night without changes', async () => {
     const { save, owner, texts } = await start()
     for (const text of 'abcd') await save(text)
-    await save('d', { keep: '2,1y', as: owner })
+    await save('d', { keep: '2,1y', as: owner, isConfirmed: true })
     expect(await texts()).toEqual(['d', 'c'])
   })
 
@@ -156,6 +159,85 @@ describe('retention', () => {
       versions.map((each) => [Math.round((lastRunOf(each) - dateOf(each)) / DAY), pinMarks(each).everyMs]),
     ).toEqual([[1, DAY]])
     expect(await flat(owner.history?.({}))).toEqual([])
+  })
+})
+
+describe('a backup of 2.0.0, saved with a token without unpin,', () => {
+  it.each([
+    ['7,7d,5w,12m', 'inherit', '7,7d,5w,14m'],
+    ['7,7d,5w,12m', '7,7d,5w,12m', '7,7d,5w,12m'],
+    ['1,30d', '30d', '7,30d'],
+    ['1,30d', '1,30d', '1,30d'],
+    ['1,30d', 'inherit', '1,30d'],
+  ])('goes from %s with keep=%s to %s, and stays there', async (stored, keep, expected) => {
+    const { save, remark, list, policy } = await start()
+    await save('old')
+    await remark({ [PinKey.retention]: stored })
+    for (const [text, night] of Object.entries({ a: { keep }, b: {}, c: { keep } })) {
+      await save(text, night)
+      expect(await policy()).toBe(expected)
+      // A peer of 2.0.0 applies the same policy only if the mark has all of its numbers.
+      expect((await list())[0]?.metadata[PinKey.retention]?.split(/[, ]/)).toEqual(expected.split(','))
+    }
+  })
+})
+
+describe('another policy', () => {
+  const refusal = (count: number, total: number) => ({ code: 'KEEP_UNCONFIRMED', data: { count, total } })
+
+  it('keeps the last seven versions if it has no count', async () => {
+    const { save, owner, texts } = await start()
+    for (const text of 'abcdefg') await save(text)
+    await save('h', { keep: '1y', as: owner })
+    expect(await texts()).toEqual([...'hgfedcb'])
+  })
+
+  it('unpins more than the former one only if that is confirmed, and then runs without', async () => {
+    const { save, owner, texts, wall } = await start()
+    for (const text of 'abcdefghi') {
+      await save(text)
+      wall.ms += 40 * DAY
+    }
+    const night = { keep: '1y', as: owner }
+    await expect(save('j', night)).rejects.toMatchObject(refusal(3, 9))
+    expect(await texts()).toEqual([...'ihgfedcba'])
+    await save('j', { ...night, isConfirmed: true })
+    await save('k', night)
+    expect(await texts()).toEqual([...'kjihgfe'])
+  })
+
+  it('is refused before the content is read', async () => {
+    const { save, owner } = await start()
+    await save('a')
+    const content = { [Symbol.asyncIterator]: () => expect.unreachable('the content was read') }
+    const sources = ReadableStream.from([{ type: 'file' as const, path: 'f', content }])
+    const added = owner.add(sources, addOptions({ name: 'docs', keep: 1, metadata: SOURCE }))
+    await expect(run(Array.fromAsync(added))).rejects.toMatchObject(refusal(1, 1))
+  })
+
+  it('is refused at the commit for versions that came during the upload', async () => {
+    const { owner, list } = await start()
+    async function* content() {
+      await owner.requests.set({ name: 'docs', cid: 'bafkqaaa' }, { keep: 5 })
+      yield Buffer.from('late')
+    }
+    const sources = ReadableStream.from([{ type: 'file' as const, path: 'f', content: content() }])
+    const added = owner.add(sources, addOptions({ name: 'docs', keep: 1 }))
+    await expect(run(Array.fromAsync(added))).rejects.toMatchObject(refusal(1, 1))
+    expect((await list()).map(({ cid }) => cid)).toEqual(['bafkqaaa'])
+  })
+
+  it('is judged in the same way for a CID, which does not count if it is a version already', async () => {
+    const { save, owner, list } = await start()
+    for (const text of 'abc') await save(text, { keep: 5 })
+    const [c, b] = (await list()).map(({ cid }) => cid)
+    const set = (keep: number, isConfirmed?: boolean) =>
+      run(owner.requests.set({ name: 'docs', cid: b ?? '' }, { keep, isConfirmed }))
+    await set(3)
+    await expect(set(2)).rejects.toMatchObject(refusal(1, 3))
+    await set(2, true)
+    await pass(1_000)
+    expect((await list()).map(({ cid }) => cid)).toEqual([b, c])
   })
 })
 
@@ -236,7 +318,7 @@ function expected(runs: readonly Run[]): ReadonlySet<string> {
     ...runs.slice(-7),
     ...newestOf((ms) => iso(ms).slice(0, 10), 7),
     ...newestOf((ms) => iso(monday(ms)).slice(0, 10), 5),
-    ...newestOf((ms) => iso(ms).slice(0, 7), 12),
+    ...newestOf((ms) => iso(ms).slice(0, 7), 14),
   ]
   return new Set(kept.map(({ text }) => text))
 }

@@ -179,7 +179,7 @@ describe('a new version', () => {
   it('of a named pin lowers `keep` only once it is pinned', async () => {
     const { cluster, ipfs } = await virtualPeer()
     const alice = await account(cluster, 'alice')
-    const set = (cid: string, keep: number) => alice.requests.set({ cid, name: 'site' }, { keep })
+    const set = (cid: string, keep: number) => alice.requests.set({ cid, name: 'site' }, { keep, isConfirmed: true })
     for (const cid of [a, b]) await reaches(alice, (await set(cid, 2)).id, 'pinned')
     ipfs.stuck.add(c)
     await reaches(alice, (await set(c, 1)).id, 'pinning')

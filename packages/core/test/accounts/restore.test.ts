@@ -141,7 +141,7 @@ it('a restore brings back the versions of a named pin, in their order, and relea
   const { cluster } = await virtualPeer()
   const alice = await account(cluster, 'alice')
   const set = async (cid: string, keep?: number) =>
-    reaches(alice, (await alice.requests.set({ cid, name: 'site' }, { keep })).id, 'pinned')
+    reaches(alice, (await alice.requests.set({ cid, name: 'site' }, { keep, isConfirmed: true })).id, 'pinned')
   const versions = async () => (await alice.requests.list({ statuses: ['pinned'] })).requests.map(({ cid }) => cid)
   await set(a, 2)
   await set(b)

@@ -90,7 +90,9 @@ it.each<[string, AddSource[], Partial<AddOptions>]>([
 ])('%s displaces no version', async (_, sources, options) => {
   const { cluster, save, versions } = await start()
   await save('a')
-  await expect(upload(cluster, sources, { ...options, keep: 1 })).rejects.toMatchObject({ code: 'VERSION_REFUSED' })
+  await expect(upload(cluster, sources, { ...options, keep: 1, isConfirmed: true })).rejects.toMatchObject({
+    code: 'VERSION_REFUSED',
+  })
   expect(await versions()).toBe('a')
 })
 
@@ -130,7 +132,7 @@ describe('incomplete versions', () => {
   it('follow a lower keep', async () => {
     const { save, versions } = await start()
     for (const text of 'abcd') await save(text, { keep: 5, isIncomplete: text !== 'a' })
-    await save('e', { keep: 2, isIncomplete: true })
+    await save('e', { keep: 2, isIncomplete: true, isConfirmed: true })
     expect(await versions()).toBe('e? d? a')
   })
 

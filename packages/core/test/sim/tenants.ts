@@ -60,7 +60,9 @@ export class Tenants {
     await this.#createAccount('alice', {})
     for (const { dag } of world.oracle.pinned.slice(0, 2)) {
       const wanted = { ...this.#wanted(dag.cid), name: 'site', expireAt: undefined }
-      await this.#write('setName', 'alice', dag.cid, (view, to) => view.requests.set(wanted, { ...to, keep: 1 }))
+      await this.#write('setName', 'alice', dag.cid, (view, to) =>
+        view.requests.set(wanted, { ...to, keep: 1, isConfirmed: true }),
+      )
       await world.sleep(MINUTE)
     }
     await this.#removeAccount('alice')
@@ -132,7 +134,7 @@ export class Tenants {
     const wanted = { ...this.#wanted(), name: 'site' }
     const keep = this.#world.random.pick([0, 1, 2]) || undefined
     await this.#write('setName', account, `${wanted.cid} keep ${keep}`, (view, to) =>
-      view.requests.set(wanted, { ...to, keep }),
+      view.requests.set(wanted, { ...to, keep, isConfirmed: true }),
     )
   }
 

@@ -75,6 +75,11 @@ export const time = (name: string, text: string): Parameter =>
   string(name, `${text}: RFC 3339, or in UTC 2026-12-01 15:04 or 2026-12-01, which is the start of that day`)
 
 export const LOCAL = option.boolean('local', 'local', 'limit the request to the contacted peer')
+export const CONFIRM = option.boolean(
+  'confirm',
+  'isConfirmed',
+  'with `keep`: unpin the versions that only the former policy keeps, rather than fail with KEEP_UNCONFIRMED',
+)
 export const DRY_RUN = option.boolean('dry-run', 'isDryRun', 'report what would be done, but change nothing')
 /**
  * A route that accepts `consistent` reads the peer's local copy of the pinset. Its response headers say how stale that
@@ -198,8 +203,9 @@ export const ADD_OPTIONS: readonly Parameter[] = [
   ),
   string(
     'keep',
-    'make the root a version of the named pin `name`, and keep this many versions: 1 to 100, a policy such as 7,7d,5w,12m, or inherit',
+    'make the root a version of the named pin `name`, and keep this many versions: 1 to 100, a policy such as 7,7d,5w,14m, or inherit',
   ),
+  CONFIRM,
   boolean('incomplete', 'with `keep`: the version lacks files, and displaces no complete one'),
   boolean('accept', 'for a backup: the version is good, even if it has lost most of the last one'),
   boolean('take-over', 'for a backup: the upload may come from another machine or folder than the last one'),

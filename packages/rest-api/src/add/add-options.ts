@@ -113,6 +113,7 @@ export const parseAddOptions = (query: Query, clock: Clock, peers?: KnownPeers):
     distinctSize: sizeHintOf(query.get('distinct-size')),
     verify: is('verify') || undefined,
     keep: keepOf(query),
+    isConfirmed: is('confirm') || undefined,
     isIncomplete: is('incomplete') || undefined,
     acceptsLoss: is('accept') || undefined,
     takesOver: is('take-over') || undefined,

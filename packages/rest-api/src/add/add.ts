@@ -227,6 +227,7 @@ const collect = async (
         'ACCESS_DENIED',
         'NAME_CHANGED',
         'VERSION_REFUSED',
+        'KEEP_UNCONFIRMED',
         'PUBLISH_REFUSED',
         'HIDDEN_ENTRIES',
         'BACKUPS_EXPOSED',

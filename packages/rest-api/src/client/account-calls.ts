@@ -39,13 +39,17 @@ export interface AccountCalls {
   /**
    * Makes `target`, a CID or an IPFS path, the current version of a named pin. An older version is released once `keep`
    * newer ones are pinned. `keep` defaults to that of the previous version, or 1. With `follows`, each later change of an
-   * `/ipns/` path becomes a version too.
+   * `/ipns/` path becomes a version too. A lower `keep` that would release more versions needs `isConfirmed`.
    */
   setNamedPin(
     name: string,
     target: string,
     pin?: Partial<PinOptions>,
-    options?: { readonly keep?: number | undefined; readonly follows?: boolean | undefined } & CallOptions,
+    options?: {
+      readonly keep?: number | undefined
+      readonly isConfirmed?: boolean | undefined
+      readonly follows?: boolean | undefined
+    } & CallOptions,
   ): Promise<PinRequest>
 }
 
@@ -78,13 +82,14 @@ export const accountCalls = (exchange: Exchange, calls: RouteCalls) =>
       const query = queryText([...optionEntries(ROUTES.requests, wanted), ...metadataEntries(wanted.metadata)])
       return exchange.one('requests', { ...o, query })
     },
-    setNamedPin: async (name, target, pin = {}, { keep, follows, signal } = {}) =>
+    setNamedPin: async (name, target, pin = {}, { keep, isConfirmed, follows, signal } = {}) =>
       exchange.one('setNamedPin', {
         signal,
         params: { name: segment(name) },
         query: queryText([
           [follows ? 'follow' : target.includes('/') ? 'path' : 'cid', target],
           ['keep', keep],
+          ['confirm', isConfirmed || undefined],
           ...pinOptionEntries(pin),
         ]),
       }),

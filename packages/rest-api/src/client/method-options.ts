@@ -66,7 +66,7 @@ export const METHOD_OPTIONS = {
   createS3Key: [TOKEN, CALL],
   createUploadToken: [keys('account', 'maxBytes', 'publish', 'expiresAt', 'label'), CALL],
   requests: [keys(...FILTERS, 'cids', 'match', 'search', 'statuses', 'withCount'), CALL],
-  setNamedPin: [_, _, PIN_OPTIONS, call('keep', 'follows')],
+  setNamedPin: [_, _, PIN_OPTIONS, call('keep', 'isConfirmed', 'follows')],
 
   shares: [call('cid')],
   setSite: [keys('name', 'label', 'host', 'hasListings', 'allowsHidden'), DRY_RUN],

@@ -76,6 +76,7 @@ const addEntries = (options: Partial<AddOptions>): readonly Entry[] => [
   ['distinct-size', options.distinctSize],
   ['verify', options.verify],
   ['keep', options.keep],
+  ['confirm', options.isConfirmed || undefined],
   ['incomplete', options.isIncomplete || undefined],
   ['accept', options.acceptsLoss || undefined],
   ['take-over', options.takesOver || undefined],

@@ -114,14 +114,14 @@ export function requestAdapters(
       const options = await requestedPinOptions(request, clock)
       if (options.name !== '' && options.name !== name)
         throw badRequest(`parameter name differs from the name in the path: ${JSON.stringify(options.name)}`)
-      const { keep, follow, ...target } = optionsOf(ROUTES.setNamedPin, request.query)
+      const { keep, isConfirmed, follow, ...target } = optionsOf(ROUTES.setNamedPin, request.query)
       const requests = view?.requests ?? requestsOf(ADMIN_ACCOUNT)
       if (follow !== undefined) {
         if (target.cid || target.path) throw badRequest('parameter follow takes the path itself: omit cid and path')
-        return requests.follow(pathOf('follow', follow), { ...options, name }, { keep, ...request.write })
+        return requests.follow(pathOf('follow', follow), { ...options, name }, { keep, isConfirmed, ...request.write })
       }
       const { cid, path } = await targetOf(view ?? api, target, request.signal)
-      return requests.set({ ...options, name, cid }, { keep, path, ...request.write })
+      return requests.set({ ...options, name, cid }, { keep, isConfirmed, path, ...request.write })
     },
   } satisfies Partial<Adapters>
 }

@@ -1,10 +1,11 @@
 import { Args, Flags } from '@cluster/cli'
 import type { PinRequest } from '@cluster/interface'
 import { ROUTES } from '@cluster/interface/api'
+import { asUsageError } from '../../add/version.ts'
 import { pathArgument, pinOptionsArgument, requiredArgument } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
 import { addWaitFlags, pinByCidFlags, pinOptionFlags } from '../../flags.ts'
-import { newestVersion, noteFollowing } from '../../following.ts'
+import { noteFollowing, visibleVersions } from '../../following.ts'
 import { printList } from '../../format/table.ts'
 import { versionFormat, withReasons } from '../../format/versions.ts'
 import {
@@ -23,6 +24,7 @@ import {
 } from '../../pin-names.ts'
 import { hiddenConsent, hiddenFlag, noteSites, requireCheckIfSite } from '../../publish/sites.ts'
 import { requireAccounts } from '../../unknown-route.ts'
+import { confirmKeep, yesFlag } from '../../versions/confirm-keep.ts'
 import { waitForName } from '../../wait-for-name.ts'
 import { BaseCommand, type Session } from '../base-command.ts'
 import { requireReadScope, waitWithProgress } from './status-after.ts'
@@ -57,6 +59,7 @@ $ ipfs-cluster-ctl pin versions dataset`
   static override strict = true
   static override flags = {
     keep: Flags.integer({ min: 1, description: 'Number of pinned versions to keep. Default: as before, or 1' }),
+    ...yesFlag,
     follow: Flags.boolean({ description: 'Also pin the future versions of /ipns/KEY or /ipns/DOMAIN' }),
     ...pinByCidFlags,
     ...versionFlags,
@@ -74,11 +77,14 @@ $ ipfs-cluster-ctl pin versions dataset`
     const { client, out } = session
     const { path } = await resolveName(session, args.path ?? '', pathArgument)
     if (flags.wait) await requireReadScope(session, '--wait')
-    const { keep, follow: follows } = flags
+    const { keep, yes, follow: follows } = flags
     await requireCheckIfSite(session, name)
-    const previous = follows ? undefined : await newestVersion(session, name)
-    const version = await requireAccounts(client.setNamedPin(name, path, options, { keep, follows }))
-    noteFollowing(previous, 'no longer follows')
+    const versions = await visibleVersions(session, name)
+    const consent = await confirmKeep(versions, { keep, yes, cid: path.replace(/^\/ipfs\//, '') })
+    const version = await requireAccounts(client.setNamedPin(name, path, options, { keep, follows, ...consent })).catch(
+      asUsageError,
+    )
+    if (!follows) noteFollowing(versions[0], 'no longer follows')
     noteFollowing(version, 'follows')
     await noteSites(session, version)
     const latest = flags.wait ? await waitForName(session, version, flags['wait-timeout']) : version

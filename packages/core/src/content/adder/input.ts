@@ -19,6 +19,7 @@ const CHOICES: Readonly<Record<string, readonly unknown[]>> = {
   format: ['unixfs', 'car'],
   layout: ['balanced', 'trickle'],
   cidVersion: [0, 1],
+  isConfirmed: [true, false],
   isIncomplete: [true, false],
   acceptsLoss: [true, false],
   takesOver: [true, false],

@@ -21,7 +21,7 @@ import { millisOf, parseTypedTime } from '../../time.ts'
 import type { BodyZod } from '../body-schema.ts'
 import { asEntries, asList } from '../json-values.ts'
 import { method, nothing, one, operation, route, signature } from '../operation.ts'
-import { invalid, option, PIN_OPTIONS, time as timeParameter } from '../parameters.ts'
+import { CONFIRM, invalid, option, PIN_OPTIONS, time as timeParameter } from '../parameters.ts'
 import { decodeMetadata } from '../pin-json.ts'
 import * as s from '../schema.ts'
 import { GROUP } from './history.ts'
@@ -381,7 +381,7 @@ export const ACCOUNT_OPERATIONS = {
     'pin and unpin',
     'Make a CID the current version of a named pin. Older versions are unpinned once newer ones are pinned.',
     one(pinRequest),
-    { query: [NAMED_CID, NAMED_PATH, FOLLOW, KEEP, ...PIN_OPTIONS], hasOptionsInBody: true },
+    { query: [NAMED_CID, NAMED_PATH, FOLLOW, KEEP, CONFIRM, ...PIN_OPTIONS], hasOptionsInBody: true },
   ),
   // The routes for tokens and requests act with the rights of their caller. These methods have those of an administrator.
   /** The tokens of one account or of all, including expired and revoked ones. */
