@@ -1,7 +1,8 @@
 import * as fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { timeArgument } from '../src/arguments.ts'
 import { ClientError } from '../src/client-error.ts'
-import { localMinute } from '../src/format/time.ts'
+import { exactTime, localTime } from '../src/format/time.ts'
 import { atArgument } from '../src/versions/at.ts'
 import { matcherOf } from '../src/versions/pattern.ts'
 
@@ -60,6 +61,7 @@ describe('--at', () => {
     ['2026-12-24 18:00:05', '2026-12-24T17:00:05.999Z'],
     ['2026-12-24T18:00:05+02:00', '2026-12-24T16:00:05.999Z'],
     ['2026-12-24T18:00:05.25Z', '2026-12-24T18:00:05.250Z'],
+    ['2026-12-24T18:00:05,25Z', '2026-12-24T18:00:05.250Z'],
     ['12h', '2027-01-14T12:00:00.000Z'],
     ['3d', '2027-01-12T00:00:00.000Z'],
     ['2w', '2027-01-01T00:00:00.000Z'],
@@ -72,12 +74,23 @@ describe('--at', () => {
     expect(() => atArgument(text, NOW)).toThrow(ClientError)
   })
 
-  it('covers the time that a printed date stands for', async () => {
-    vi.stubEnv('TZ', 'Asia/Kolkata')
+  it('reads a printed time as that time, whichever zones print and read it', async () => {
+    const zone = fc.constantFrom('UTC', 'America/St_Johns', 'Asia/Kathmandu', 'Pacific/Kiritimati', 'Africa/Monrovia')
     await fc.assert(
-      fc.property(fc.integer({ min: 1e12, max: 4e12 }), (ms) => {
-        expect(atArgument(localMinute(ms), NOW)).toBe(ms - (ms % 60_000) + 59_999)
+      fc.property(fc.integer({ min: 1, max: 4e12 }), zone, zone, (ms, printedIn, readIn) => {
+        vi.stubEnv('TZ', printedIn)
+        const [exact, second] = [exactTime(ms), localTime(ms)]
+        vi.stubEnv('TZ', readIn)
+        expect([atArgument(exact, NOW), atArgument(second, NOW)]).toEqual([ms, ms - (ms % 1_000) + 999])
+        expect(timeArgument('after', exact)).toBe(BigInt(ms) * 1_000_000n)
       }),
     )
+  })
+
+  it('tells apart the two hours of the night in which daylight saving time ends', () => {
+    vi.stubEnv('TZ', 'America/Chicago')
+    const times = [6, 7].map((hour) => Date.UTC(2026, 10, 1, hour, 30))
+    expect(times.map(exactTime)).toEqual(['2026-11-01 01:30:00.000-05:00', '2026-11-01 01:30:00.000-06:00'])
+    expect(times.map((ms) => atArgument(exactTime(ms), NOW))).toEqual(times)
   })
 })

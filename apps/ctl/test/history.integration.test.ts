@@ -189,10 +189,12 @@ describe('restore', () => {
 
 it('history lists operations, or the pins of a CID or an operation', async () => {
   const { run, history } = await peer()
-  const start = 'op1 | 2026-12-20 10:00:00 UTC | restore by alice'
+  vi.stubEnv('TZ', 'Asia/Tokyo')
+  const start = 'op1 | 2026-12-20 19:00:00.000+09:00 | restore by alice'
   expect((await run('history')).stdout).toBe(
-    `${start} | 12 unpinned, 1 overwritten | content held until 2026-12-21 10:00:00 UTC\n`,
+    `${start} | 12 unpinned, 1 overwritten | content held until 2026-12-21 19:00:00+09:00\n`,
   )
+  vi.stubEnv('TZ', 'Asia/Tokyo')
   expect((await run('history', A)).stdout).toBe(`${start} | unpinned ${A} | a\\n\n`)
   const { stdout } = await run('--enc=json', 'history', '--operation', 'op1')
   expect(JSON.parse(stdout)).toMatchObject({ operation: 'op1', pin: { cid: A } })
@@ -201,7 +203,7 @@ it('history lists operations, or the pins of a CID or an operation', async () =>
 
 it.each([[[]], [['--operation', 'op1']], [[A]]])('history %j is a table that fits a terminal', async (args) => {
   const { run, api } = await peer()
-  const info = { ...INFO, operation: '0123456789abcdef', command: 'pin rm' }
+  const info = { ...INFO, operation: '0123456789abcdef', command: 'pin rm', heldUntil: Date.now() + 3_500_000 }
   const name = 'a rather long name '.repeat(5)
   Object.assign(api, {
     operations: async () => [{ ...info, unpinned: 12, overwritten: 1, names: [name] }],
@@ -215,6 +217,7 @@ it.each([[[]], [['--operation', 'op1']], [[A]]])('history %j is a table that fit
   onTestFinished(() => void Object.assign(process.stdout, { columns }))
   const lines = (await run('history', ...args)).stdout.trimEnd().split('\n')
   expect(lines).toEqual([expect.stringMatching(/^(OPERATION|CID) .* NAME/), expect.stringContaining('a rathe')])
+  if (args[0] !== '--operation') expect(lines[1]).toMatch(/ 5\d minutes$/)
   expect(lines.filter(({ length }) => length > 80)).toEqual([])
   expect((await run('history', '--no-table', ...args)).stdout).toMatch(/^0123456789abcdef \| /)
 })

@@ -1,5 +1,5 @@
 import { ClusterError, type ContentEntry, type FolderOptions, pinOf } from '@cluster/interface'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ReplayServer } from './replay.ts'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'
@@ -60,9 +60,10 @@ describe('ls', () => {
     const link = { ...TOP, name: 'd/l', isFolder: false, target: 'a\n', mtime: { secs: 86_400, nsecs: 1 } }
     const { ls } = await serve(TOP, { ...TOP, name: 'd', mode: 0o750 }, link)
     expect((await ls('-r', A)).stdout).toBe(`dir       5 B  ${A}  d\nfile      5 B  ${A}  d/l\n`)
+    vi.stubEnv('TZ', 'America/Chicago')
     expect((await ls('-r', '--long', A)).stdout.split('\n')).toEqual([
-      `dir   0750      5 B  -                    ${A}  d`,
-      `link  -         5 B  1970-01-02 00:00:00  ${A}  d/l -> a\\n`,
+      `dir   0750      5 B  -                          ${A}  d`,
+      `link  -         5 B  1970-01-01 18:00:00-06:00  ${A}  d/l -> a\\n`,
       '',
     ])
   })

@@ -2,7 +2,7 @@
 
 import querystring from 'node:querystring'
 import { differingOptions, isUnreleased, type RequestRecord, type StoredRequest } from '@cluster/accounts'
-import { type AddOptions, ClusterError, dateOf, formatTime, nanosOf, PinKey, pinMarks } from '@cluster/interface'
+import { type AddOptions, ClusterError, dateOf, PinKey, pinMarks } from '@cluster/interface'
 
 type Metadata = AddOptions['metadata']
 
@@ -106,7 +106,7 @@ function lossOf(good: StoredRequest, metadata: Metadata): string | undefined {
     ifMostLost(before.savedBytes ?? good.size, now.savedBytes, 'bytes'),
   ].flat()
   return losses.length > 0
-    ? `compared with that of ${formatTime(nanosOf(dateOf(good)))}, ${losses.join(', and ')}`
+    ? `compared with that of ${new Date(dateOf(good)).toISOString()}, ${losses.join(', and ')}`
     : undefined
 }
 

@@ -1,12 +1,13 @@
 import { linkSync, mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import type { AddOptions } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { localMinute } from '../../../apps/ctl/src/format/time.ts'
+import { fakeTerminal, fakeTerminalOutput } from '../../../apps/ctl/test/terminal.ts'
 import { keyOf } from '../../../packages/connector-kit/src/index.ts'
 import { ctl, ctlOk } from '../src/outage/ctl.ts'
 import { MemoryPeers } from '../src/outage/memory-peers.ts'
-import type { Member } from '../src/outage/peers.ts'
+import { clientOf, type Member } from '../src/outage/peers.ts'
 
 const ODD = 'odd \x1b[31m$(x)\n.txt'
 let peers: MemoryPeers
@@ -20,6 +21,9 @@ const ok = async (...words: string[]) => (await peers.run(() => ctlOk(peer, word
 const at = (path: string) => join(peers.folder, path)
 const cid = (i: number) => saved[i]?.cid ?? ''
 const date = (i: number) => saved[i]?.date ?? ''
+
+const timesIn = (text: string): readonly string[] => text.match(/\d{4}-\d\d-\d\d[ T]\d\d:\d\d[\d:.Z+-]*(?<!:)/g) ?? []
+const newestTime = async (name: string) => timesIn(await ok('pin', 'versions', name))[0] ?? ''
 
 /** Writes files, and deletes those without a text. */
 function change(files: Record<string, string | undefined>): void {
@@ -59,7 +63,7 @@ beforeAll(async () => {
   ]
   for (const night of nights) {
     night()
-    saved.push({ cid: await ok('save', '--keep=9', at('papers')), date: localMinute(Date.now()) })
+    saved.push({ cid: await ok('save', '--keep=9', at('papers')), date: await newestTime('papers') })
     await peers.run(() => peers.pause(60_000))
   }
   for (const account of ['ann', 'bob']) {
@@ -80,7 +84,7 @@ describe('find', () => {
       stdout: [
         `deleted      7 B  ${date(1)} to ${date(2)}  papers/flat/Lease.txt`,
         `  ipfs-cluster-ctl get ${cid(2)}/flat/Lease.txt`,
-        `deleted      5 B  ${date(0).padEnd(36)}  papers/flat/Lease.txt`,
+        `deleted      5 B  ${date(0).padEnd(62)}  papers/flat/Lease.txt`,
         `  ipfs-cluster-ctl get ${cid(0)}/flat/Lease.txt\n`,
       ].join('\n'),
       stderr: '',
@@ -168,6 +172,70 @@ describe('find', () => {
   })
 })
 
+describe('a lower --keep', () => {
+  async function threeVersions(name: string) {
+    for (const text of ['a', 'b', 'c']) {
+      change({ [`${name}/plan`]: text })
+      await addVersion(name)
+    }
+    change({ [`${name}/plan`]: 'd' })
+    return async () => {
+      await peers.run(() => peers.pause(10_000))
+      return (await ok('pin', 'versions', '-q', name)).split('\n').length
+    }
+  }
+
+  it.each<[string, (name: string) => string[]]>([
+    ['save', (name) => ['save', `--name=${name}`, at(name)]],
+    ['add', (name) => ['add', '-r', `--name=${name}`, at(name)]],
+    ['pin-set', (name) => ['pin', 'set', name, cid(0)]],
+    ['files-add', (name) => ['files', 'add', at(`${name}/plan`), `${name}/copy`]],
+  ])('of %s says how many versions it would unpin, and needs --yes', async (name, command) => {
+    const count = await threeVersions(name)
+    expect(await run(...command(name), '--keep=2')).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/2 in place of 9 would unpin 2 of 3 versions.*--yes/),
+    })
+    expect(await count()).toBe(3)
+    await ok(...command(name), '--keep=2', '--yes')
+    expect(await count()).toBe(2)
+  })
+
+  it('asks on a terminal', async () => {
+    const count = await threeVersions('asked')
+    fakeTerminal('n', 'y')
+    const save = () => run('save', '--name=asked', '--keep=1,1y', at('asked'))
+    expect(await save()).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('unpin 3 of 3 versions of "asked"?'),
+    })
+    expect(await count()).toBe(3)
+    expect((await save()).code).toBe(0)
+    expect(await count()).toBe(1)
+  })
+
+  const upload = (options: Partial<AddOptions>) => {
+    const content = ReadableStream.from([Buffer.from('d')])
+    return Array.fromAsync(clientOf(peer).add([{ type: 'file', path: 'plan', content }], { keep: 1, ...options }))
+  }
+
+  it.each<[string, (name: string, isConfirmed: boolean) => Promise<unknown>]>([
+    ['cid', (name, isConfirmed) => clientOf(peer).setNamedPin(name, cid(0), {}, { keep: 1, isConfirmed })],
+    ['upload', (name, isConfirmed) => upload({ name, isConfirmed })],
+    ['buffered', (name, isConfirmed) => upload({ name, isConfirmed, streamChannels: false })],
+  ])('needs a confirmation in the API: %s', async (name, call) => {
+    const count = await threeVersions(name)
+    await expect(peers.run(() => call(name, false))).rejects.toMatchObject({
+      status: 400,
+      code: 'KEEP_UNCONFIRMED',
+      message: expect.stringContaining('3 of 3 versions'),
+    })
+    expect(await count()).toBe(3)
+    await peers.run(() => call(name, true))
+    expect(await count()).toBe(1)
+  })
+})
+
 describe('--at', () => {
   it('reads the version of a printed date, and names it', async () => {
     expect(await run('cat', '--at', date(0), 'papers/flat/Lease.txt')).toEqual({
@@ -201,7 +269,7 @@ describe('--at', () => {
       change({ 'notes/answer': text })
       for (const path of ['notes/answer', 'notes']) utimesSync(at(path), 5, 5)
       await ok('save', at('notes'))
-      dates.push(localMinute(Date.now()))
+      dates.push(await newestTime('notes'))
       await peers.run(() => peers.pause(60_000))
     }
     const texts = []
@@ -209,6 +277,44 @@ describe('--at', () => {
     expect(texts).toEqual(['yes', 'no', 'yes'])
     expect(await ok('find', 'notes', 'answer')).toContain(`current      3 B  ${dates[0]} to ${dates[2]}`)
   })
+
+  it.each(['America/Chicago', 'Asia/Tokyo'])(
+    'reads each version by any time that is printed for it in %s',
+    async (zone) => {
+      // Each run undoes the stubs.
+      const inZone = (...words: string[]) => {
+        vi.stubEnv('TZ', zone)
+        return run(...words)
+      }
+      const printed = async (...words: string[]) => (await inZone(...words)).stdout
+      const name = zone.replace('/', '-')
+      // Of three versions in so little time, two share a second.
+      const start = Date.now()
+      for (const text of ['a', 'b', 'c']) {
+        change({ [`${name}/plan`]: text })
+        await ok('add', '-r', '--keep=9', `--name=${name}`, at(name))
+        await peers.run(() => peers.pause(10))
+      }
+      expect(Date.now() - start).toBeLessThan(1_000)
+      const lists = [
+        await printed('pin', 'versions', name),
+        await printed('requests', 'ls', '--name', name),
+        await printed('find', name, 'plan'),
+        await printed('find', '--json', name, 'plan'),
+      ]
+      fakeTerminalOutput()
+      lists.push(await printed('pin', 'versions', name))
+      const read = (time: string) => inZone('cat', '--at', time, `${name}/plan`)
+      for (const list of lists) {
+        const texts = []
+        for (const time of timesIn(list)) {
+          const { stdout, stderr } = await read(time)
+          texts.push(stdout + (await read(timesIn(stderr)[0] ?? '')).stdout)
+        }
+        expect(texts, list).toEqual(['cc', 'bb', 'aa'])
+      }
+    },
+  )
 
   it('is refused for a CID', async () => {
     expect(await run('ls', '--at', '3d', cid(0))).toMatchObject({ code: 1, stdout: '' })
@@ -256,7 +362,7 @@ it('a download of a whole incomplete version exits with 6, and names the last co
   await peers.run(() => peers.pause(60_000))
   change({ dump: 'few' })
   await addVersion('dump', '--metadata=pin-incomplete=true')
-  const bad = localMinute(Date.now())
+  const bad = await newestTime('dump')
   await peers.run(() => peers.pause(60_000))
   const stderr = expect.stringContaining(`is incomplete; the last complete one is ${complete} of`)
   for (const words of [['cat'], ['get', '-o', '-'], ['get', '--at', bad, '-o', at('dump.out')]])

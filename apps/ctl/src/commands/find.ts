@@ -1,12 +1,12 @@
 import { posix } from 'node:path'
 import { Args } from '@cluster/cli'
-import { type CidText, isIncompleteVersion, nanosOf, termsOf } from '@cluster/interface'
+import { type CidText, isIncompleteVersion, termsOf } from '@cluster/interface'
 import { filePathArgument, requiredArgument } from '../arguments.ts'
 import { ClientError, EXIT } from '../client-error.ts'
 import { REPAIR_FIX } from '../download/unsaved.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { countOf, humanBytes } from '../format/human.ts'
-import { localMinute, rfc3339 } from '../format/time.ts'
+import { exactTime } from '../format/time.ts'
 import type { Output } from '../output.ts'
 import { nonePinned, quoted, resolveName } from '../pin-names.ts'
 import { StatusLine } from '../status-line.ts'
@@ -24,7 +24,7 @@ name: quote it for the shell. A pattern with a slash is compared with the path.
 NAME/PATH searches only that folder.
 
 Each content of a file is listed once, with its size, the dates of the first and
-the last version that have it (in local time), and the command that gets it:
+the last version that have it, and the command that gets it:
 
   current  the newest version has it
   changed  the newest version has other content at that path
@@ -104,6 +104,8 @@ function sourceOf({ path, entry, versions: [version = ''] }: Match, isAccount: b
   return isAccount ? [version, ...names.slice(0, inexact)].join('/') : entry.cid
 }
 
+const SPAN_LENGTH = 2 * '2006-01-02 15:04:05.000-07:00'.length + ' to '.length
+
 function print(out: Output, matches: readonly Match[], listing: Listing): void {
   const { name, versions, isNewestWhole, isAccount, account } = listing
   const terms = termsOf(versions)
@@ -121,13 +123,13 @@ function print(out: Output, matches: readonly Match[], listing: Listing): void {
     const path = [name, match.path.toWellFormed()].filter(Boolean).join('/')
     const [state, source] = [stateOf(match), sourceOf(match, isAccount)]
     if (out.isJson) {
-      const dated = having.map(({ version, date }) => ({ cid: version.cid, date: rfc3339(nanosOf(date)) }))
+      const dated = having.map(({ version, date }) => ({ cid: version.cid, date: new Date(date).toISOString() }))
       out.json(JSON.stringify({ path, cid, size: Number(size), folder: isFolder, state, get: source, versions: dated }))
     } else {
       const dates = having.map(({ date }) => date)
-      const span = [...new Set([Math.min(...dates), Math.max(...dates)].map(localMinute))].join(' to ')
+      const span = [...new Set([Math.min(...dates), Math.max(...dates)].map(exactTime))].join(' to ')
       const shown = escapeForTerminal(isFolder ? `${path}/` : path)
-      out.line(`${state}  ${humanBytes(size).padStart(7)}  ${span.padEnd(36)}  ${shown}`)
+      out.line(`${state}  ${humanBytes(size).padStart(7)}  ${span.padEnd(SPAN_LENGTH)}  ${shown}`)
       out.line(`  ${commandLine('get', account, source)}`)
     }
   }

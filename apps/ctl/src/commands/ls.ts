@@ -22,8 +22,8 @@ This command prints the type, size, CID and name of each entry. A file lists
 itself. The size of a directory includes everything below it. With --json, sizes
 are in bytes.
 
-On a terminal, or with --long, it also prints the stored permissions and times
-(in UTC), and the targets of symlinks. Otherwise, a symlink has the type "file".
+On a terminal, or with --long, it also prints the stored permissions and times,
+and the targets of symlinks. Otherwise, a symlink has the type "file".
 
 The peer reads one block per entry for its type and size, except for raw entries:
 files of one block that were added with --cid-version 1 or --raw-leaves.
@@ -92,16 +92,17 @@ const entryText = ({ isFolder, size, cid, name }: ContentEntry): string =>
 
 /** The length of a CID of version 1 with SHA-256, which every object has. */
 const CID_LENGTH = 59
+const TIME_LENGTH = '2006-01-02 15:04:05-07:00'.length
 
 function objectText({ isFolder, size, mtime, cid, name }: ContentEntry): string {
-  const time = mtime ? localTime(BigInt(mtime.secs) * 1_000_000_000n) : '-'
+  const time = mtime ? localTime(1_000 * Number(mtime.secs)) : '-'
   const [type, bytes] = isFolder ? ['dir ', '-'] : ['file', humanBytes(size)]
-  return [type, bytes.padStart(7), time.padEnd(19), (cid || '-').padEnd(CID_LENGTH), name].join('  ')
+  return [type, bytes.padStart(7), time.padEnd(TIME_LENGTH), (cid || '-').padEnd(CID_LENGTH), name].join('  ')
 }
 
 function longText({ isFolder, mode, size, mtime, cid, name, target }: ContentEntry): string {
   const [type, suffix] = target === undefined ? [isFolder ? 'dir ' : 'file', ''] : ['link', ` -> ${target}`]
   const permissions = mode?.toString(8).padStart(4, '0') ?? '-   '
-  const time = mtime ? localTime(BigInt(mtime.secs) * 1_000_000_000n) : '-'
-  return [type, permissions, humanBytes(size).padStart(7), time.padEnd(19), cid, name + suffix].join('  ')
+  const time = mtime ? localTime(1_000 * Number(mtime.secs)) : '-'
+  return [type, permissions, humanBytes(size).padStart(7), time.padEnd(TIME_LENGTH), cid, name + suffix].join('  ')
 }

@@ -12,9 +12,9 @@ import {
 import type { WhoAmI } from '@cluster/rest-api/client'
 import { countOf, humanBytes } from './human.ts'
 import { sizeText } from './replicas.ts'
-import { localTime } from './time.ts'
+import { exactTime, localTime, utcTime } from './time.ts'
 
-const timeText = (ms: number | undefined): string => (ms === undefined ? '\u221e' : localTime(nanosOf(ms)))
+const timeText = (ms: number | undefined): string => (ms === undefined ? '\u221e' : utcTime(nanosOf(ms)))
 const bytesText = (bytes: number): string => humanBytes(BigInt(bytes))
 const limitText = (limit: number | undefined, text: (limit: number) => string = String): string =>
   limit === undefined ? 'unlimited' : text(limit)
@@ -88,8 +88,8 @@ export function requestText(request: PinRequest): string {
     request.name,
     `${request.status.toUpperCase()}${error ? `: ${error}` : ''}`,
     `Repl. Factor: ${min === -1 ? '-1' : `${min}--${max}`}`,
-    `Exp: ${timeText(request.expiresAt)}`,
-    `Created: ${timeText(dateOf(request))}`,
+    `Exp: ${request.expiresAt === undefined ? '\u221e' : localTime(request.expiresAt)}`,
+    `Created: ${exactTime(dateOf(request))}`,
     ...(size === undefined ? [] : [sizeText(size)]),
     ...(keep === undefined ? [] : [`Keep: ${retentionText(retentionOf([request]))}`]),
     ...(request.isFinal ? ['Final: yes'] : []),

@@ -1,19 +1,17 @@
-import { type HistoryEntry, nanosOf, type OperationInfo, type OperationSummary, type Purged } from '@cluster/interface'
-import { countOf } from './human.ts'
+import type { HistoryEntry, OperationInfo, OperationSummary, Purged } from '@cluster/interface'
+import { countOf, spanText } from './human.ts'
 import type { Column } from './table.ts'
-import { localTime } from './time.ts'
-
-const timeText = (ms: number): string => `${localTime(nanosOf(ms))} UTC`
+import { exactTime, localTime } from './time.ts'
 
 function stateOf({ isUndone, heldUntil }: Pick<OperationInfo, 'isUndone' | 'heldUntil'>): readonly string[] {
   if (isUndone) return ['undone in the pinset']
-  return heldUntil === undefined ? [] : [`content held until ${timeText(heldUntil)}`]
+  return heldUntil === undefined ? [] : [`content held until ${localTime(heldUntil)}`]
 }
 
 const operationLine = ({ operation, time, command, user, ...rest }: OperationInfo, what: readonly string[]): string =>
   [
     operation,
-    timeText(time),
+    exactTime(time),
     `${command || 'through a Go peer'}${user === '' ? '' : ` by ${user}`}`,
     ...what,
     ...stateOf(rest),
@@ -40,19 +38,17 @@ export const entryText = (entry: HistoryEntry): string => {
 export const purgedText = ({ peer, pins, error }: Purged): string =>
   error === '' ? `${peer} | content of ${countOf(pins, 'pin')} unpinned` : `${peer} | ERROR: ${error}`
 
-const minuteText = (ms: number): string => localTime(nanosOf(ms)).slice(0, -':00'.length)
-
 function keptCell({ isUndone, heldUntil }: OperationInfo): string {
   if (isUndone) return '(undone)'
-  return heldUntil === undefined ? '' : minuteText(heldUntil)
+  return heldUntil === undefined ? '' : spanText(Math.max(0, heldUntil - Date.now()) / 1_000)
 }
 
 const OPERATION: Column<OperationInfo> = { header: 'OPERATION', cell: ({ operation }) => operation }
-const TIME: Column<OperationInfo> = { header: 'TIME (UTC)', cell: ({ time }) => minuteText(time) }
+const TIME: Column<OperationInfo> = { header: 'TIME', cell: ({ time }) => exactTime(time) }
 const DETAILS: readonly Column<OperationInfo>[] = [
   { header: 'USER', cell: ({ user }) => user, isText: true, isOptional: true, isRare: true },
   { header: 'COMMAND', cell: ({ command }) => command || 'through a Go peer', isText: true, isOptional: true },
-  { header: 'KEPT UNTIL', cell: keptCell, isRare: true },
+  { header: 'KEPT FOR', cell: keptCell, isRare: true },
 ]
 
 const changesCell = ({ command, unpinned, overwritten }: OperationSummary): string =>

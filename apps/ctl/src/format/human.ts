@@ -45,8 +45,11 @@ const STEPS: readonly (readonly [limit: number, unit: number, word: string])[] =
 export function relativeTime(atMs: number, nowMs: number): string {
   const distance = Math.floor(Math.abs(atMs - nowMs) / 1000)
   if (distance === 0) return 'now'
-  const side = atMs > nowMs ? 'from now' : 'ago'
+  return `${spanText(distance)} ${atMs > nowMs ? 'from now' : 'ago'}`
+}
+
+/** Returns `14 seconds` or `1 minute` for a number of seconds, rounded down. */
+export function spanText(distance: number): string {
   const [, unit, word] = STEPS.find(([limit]) => distance < limit) ?? [0, YEAR, 'year']
-  const count = Math.floor(distance / unit)
-  return `${count} ${word}${count === 1 ? '' : 's'} ${side}`
+  return countOf(Math.floor(distance / unit), word)
 }

@@ -3,7 +3,7 @@ import { escapeForTerminal } from './escape.ts'
 import { countOf } from './human.ts'
 import { isShownAccount } from './owner.ts'
 import type { Column } from './table.ts'
-import { localTime } from './time.ts'
+import { utcTime } from './time.ts'
 
 export const addressText = (address: SiteAddress): string => address.host ?? address.subdomain
 
@@ -40,7 +40,7 @@ export const PUBLIC_COLUMNS: readonly Column<PublicItem>[] = [
   { header: 'NAME', cell: ({ name }) => name ?? '', isText: true },
   { header: 'KIND', cell: kindText },
   { header: 'ACCOUNT', cell: ({ account }) => (account === ADMIN_ACCOUNT ? '' : account), isRare: true },
-  { header: 'EXPIRES (UTC)', cell: ({ expiresAt }) => (expiresAt ? localTime(nanosOf(expiresAt)) : ''), isRare: true },
+  { header: 'EXPIRES (UTC)', cell: ({ expiresAt }) => (expiresAt ? utcTime(nanosOf(expiresAt)) : ''), isRare: true },
   { header: 'URL', cell: ({ url, address, cid }) => url ?? address ?? cid ?? '' },
 ]
 
@@ -49,6 +49,6 @@ export const takedownText = (takedown: Takedown): string =>
     ...(takedown.list === undefined
       ? [takedown.path]
       : [`List: ${takedown.list}`, countOf(takedown.rules, 'rule'), takedown.cid]),
-    `Created: ${localTime(nanosOf(takedown.createdAt))}`,
+    `Created: ${utcTime(nanosOf(takedown.createdAt))}`,
     ...(takedown.reason === '' ? [] : [`Reason: ${takedown.reason}`]),
   ].join(' | ')

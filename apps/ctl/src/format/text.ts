@@ -24,7 +24,7 @@ import { humanBytes, relativeTime } from './human.ts'
 import { isShownAccount } from './owner.ts'
 import { sizeAndReplicasText, sizeText } from './replicas.ts'
 import { statusLabel } from './status-label.ts'
-import { localTime, rfc3339 } from './time.ts'
+import { rfc3339, utcTime } from './time.ts'
 
 /**
  * The functions below format human-readable output. The output matches that of the Go program, apart from colours and
@@ -92,8 +92,8 @@ export function pinText(pin: SizedPin): string {
   const factor = everywhere ? '-1' : `${min}--${max}`
   const allocations = everywhere ? '[everywhere]' : `[${[...pin.allocations].sort().join(' ')}]`
   const type = `${PIN_TYPE_NAMES[pin.type].toUpperCase()}${pin.mode === 'direct' ? '-DIRECT' : ''}`
-  const expires = isUnsetTime(pin.expireAt) ? '∞' : localTime(pin.expireAt)
-  const added = isUnsetTime(pin.timestamp) ? 'unknown' : localTime(pin.timestamp)
+  const expires = isUnsetTime(pin.expireAt) ? '∞' : utcTime(pin.expireAt)
+  const added = isUnsetTime(pin.timestamp) ? 'unknown' : utcTime(pin.timestamp)
   const views = pinViews(pin)
   return (
     `${pin.cid} | ${pin.name} | ${type} | Repl. Factor: ${factor} | Allocations: ${allocations} | ` +
@@ -149,7 +149,7 @@ export const adminStateText = ({ peer, isDrained, isLeaving, maintenanceUntil }:
     peer,
     ...(isLeaving ? ['leaving: will be removed from the cluster once other peers hold its pins'] : []),
     ...(isDrained && !isLeaving ? ['drained: it gets no new pins'] : []),
-    ...(maintenanceUntil === undefined ? [] : [`in maintenance until ${localTime(nanosOf(maintenanceUntil))}`]),
+    ...(maintenanceUntil === undefined ? [] : [`in maintenance until ${utcTime(nanosOf(maintenanceUntil))}`]),
   ].join(' | ')
 
 export function gcText(peers: readonly RepoGc[]): string {

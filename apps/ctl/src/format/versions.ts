@@ -1,12 +1,12 @@
 /** How the versions of a name are listed. */
 
-import { dateOf, isIncompleteVersion, keptTerms, nanosOf, type PinRequest, pinMarks } from '@cluster/interface'
+import { dateOf, isIncompleteVersion, keptTerms, type PinRequest, pinMarks } from '@cluster/interface'
 import { ROUTES } from '@cluster/interface/api'
 import type { Output } from '../output.ts'
 import { requestText } from './accounts.ts'
 import { humanBytes } from './human.ts'
 import type { Column, ListFormat } from './table.ts'
-import { localTime } from './time.ts'
+import { exactTime } from './time.ts'
 
 const { codec } = ROUTES.request.answer
 
@@ -18,7 +18,7 @@ function statusText(version: PinRequest): string {
 
 const COLUMNS: readonly Column<PinRequest>[] = [
   { header: 'CID', cell: ({ cid }) => cid },
-  { header: 'ADDED (UTC)', cell: (pin) => (pin.createdAt === 0 ? '' : localTime(nanosOf(dateOf(pin)))) },
+  { header: 'ADDED', cell: (pin) => (pin.createdAt === 0 ? '' : exactTime(dateOf(pin))) },
   { header: 'SIZE', cell: ({ size }) => (size === undefined ? '' : humanBytes(BigInt(size))) },
   { header: 'STATUS', cell: statusText, isText: true },
 ]

@@ -6,7 +6,7 @@ import { ClientError } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
 import { escapeForTerminal } from '../format/escape.ts'
 import { shellWord } from '../format/shell.ts'
-import { localTime } from '../format/time.ts'
+import { utcTime } from '../format/time.ts'
 import { quoted } from '../pin-names.ts'
 import { isUnknownRoute } from '../unknown-route.ts'
 import { note } from './sites.ts'
@@ -34,7 +34,7 @@ export async function noteShare(
   const ends = (await sharesIfAny(session, share.cid)).map(({ expiresAt = Infinity }) => expiresAt)
   if (ends.length === 0) return
   const end = Math.max(...ends)
-  const until = end < Infinity ? `${localTime(nanosOf(end))} UTC, or until ` : ''
+  const until = end < Infinity ? `${utcTime(nanosOf(end))} UTC, or until ` : ''
   note(`The link works until ${until}you run "sites rm ${escapeForTerminal(share.cid)}".`)
 }
 

@@ -9,7 +9,7 @@ export const atFlag = {
     helpValue: 'TIME',
     description:
       'read the version of a name that was the newest at 2026-12-24 (the end of that day), at "2026-12-24 18:00" ' +
-      'in local time, or 12h, 3d or 2w ago',
+      'in local time, at a time that a command has printed, or 12h, 3d or 2w ago',
   }),
 }
 
@@ -32,6 +32,6 @@ export function atArgument(text: string, nowMs: number): number {
   const start = millisOf(time)
   // A day has 23 or 25 hours when the clocks change.
   if (!text.includes(':')) return new Date(start).setHours(24, 0, 0, 0) - 1
-  if (text.includes('.')) return start
+  if (/[.,]/.test(text)) return start
   return start + (/:\d\d:/.test(text) ? 999 : 59_999)
 }

@@ -12,7 +12,7 @@ import {
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { escapeForTerminal } from '../format/escape.ts'
 import { shellWord } from '../format/shell.ts'
-import { localMinute } from '../format/time.ts'
+import { exactTime } from '../format/time.ts'
 
 export type Version = Pick<PinRequest, 'cid' | 'createdAt' | 'metadata' | 'status'>
 type Pins = { readonly pins: readonly NameHolder[] }
@@ -28,7 +28,7 @@ export const versionsOf = ({ pins }: Pins): readonly Version[] =>
     .filter((each) => (pinMarks(each).resolvedFrom ? each.status === 'pinned' : each.status !== 'failed'))
 
 export const versionText = (version: Version): string =>
-  `${escapeForTerminal(version.cid)} of ${localMinute(dateOf(version))}`
+  `${escapeForTerminal(version.cid)} of ${exactTime(dateOf(version))}`
 
 /** Names the last complete version before an incomplete one, or else the first after it. */
 export function warnIfIncomplete(subject: string, version: Version, named: Pins): void {

@@ -7,7 +7,7 @@ import { filePathArgument } from '../arguments.ts'
 import { ClientError, DownloadError } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
 import { escapeForTerminal } from '../format/escape.ts'
-import { localMinute } from '../format/time.ts'
+import { exactTime } from '../format/time.ts'
 import { fileNameOf, objectArgument, requireObject } from '../objects.ts'
 import { type Named, nonePinned, pinToDownload, quoted, resolveName } from '../pin-names.ts'
 import { atArgument } from './at.ts'
@@ -38,14 +38,14 @@ function versionFor(named: Named, atMs: number): Version {
   const dates = termsOf(versions).filter((term) => version === undefined || term.version === version)
   if (dates.length === 0) throw nonePinned(named.name)
   if (version === undefined) {
-    const oldest = localMinute(Math.min(...dates.map(({ date }) => date)))
-    const why = `${quoted(named.name)} has no version up to ${localMinute(atMs)}: its oldest is of ${oldest}`
+    const oldest = exactTime(Math.min(...dates.map(({ date }) => date)))
+    const why = `${quoted(named.name)} has no version up to ${exactTime(atMs)}: its oldest is of ${oldest}`
     throw new ClientError('', `${why}. Fix: use --at '${oldest}'`)
   }
   // Content that has returned has several dates.
   const date = Math.max(...dates.map(({ date }) => date).filter((date) => date <= atMs))
   process.stderr.write(
-    `reading the version of ${quoted(named.name)} of ${localMinute(date)}: ${escapeForTerminal(version.cid)}\n`,
+    `reading the version of ${quoted(named.name)} of ${exactTime(date)}: ${escapeForTerminal(version.cid)}\n`,
   )
   warnIfIncomplete(`that version of ${quoted(named.name)}`, version, named)
   return version
