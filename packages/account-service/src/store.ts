@@ -18,7 +18,7 @@ import {
   type Rows,
 } from '@cluster/interface'
 import { accountRows, assertWritable, type WritableDeps } from '@cluster/peer-kit'
-import type { Capacity } from '@cluster/replica'
+import type { Capacity, Throttle } from '@cluster/replica'
 
 /** Limits for one proposal. They are below those of the RPC and of raft, even if every character takes three bytes. */
 const COMMANDS_MAX = 250
@@ -28,6 +28,8 @@ export interface AccountStoreDeps extends WritableDeps {
   readonly consensus: Pick<ConsensusSession, 'accountLog' | 'divergence'>
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly capacity: Pick<Capacity, 'assertStateRoom'>
+  /** Absent in the parts that write no requests. */
+  readonly removalThrottle?: Pick<Throttle, 'admit'>
   /** Absent in the parts that write no requests. */
   readonly backupGuard?: {
     assertMaySave(options: { readonly namesPeers: boolean } & AbortOptions): Promise<void>
@@ -107,6 +109,7 @@ export class AccountStore {
   async commitAll(commands: readonly Command[], { signal }: AbortOptions): Promise<readonly Outcome[]> {
     if (commands.length === 0) return []
     const log = this.writableLog()
+    await this.#deps.removalThrottle?.admit(commands.filter(isRemovalByClient).length, signal ? { signal } : {})
     const added = commands.flatMap((command) =>
       command.type === 'put' && this.#addsPrivate(command.request) ? command.request : [],
     )
@@ -147,6 +150,9 @@ export class AccountStore {
     return members.join() === this.tables.members.join() ? [] : [{ type: 'members', members }]
   }
 }
+
+const isRemovalByClient = (command: Command): boolean =>
+  command.type === 'erase' || (command.type === 'remove' && !command.ifRetired)
 
 export const formerAccountText = (name: string): string =>
   `it belongs to a former account named ${JSON.stringify(name)}: remove the current one to restore it`

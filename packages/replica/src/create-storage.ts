@@ -97,6 +97,7 @@ function createBlocks(ports: StoragePorts): Blocks {
   const blockStore = new BlockStore({
     ...ports,
     state: pinset,
+    throttle: ports.operations.throttles.uploads,
     // Failed writes are noticed, but the guard would report the nodes of a lease as pins that do not fit.
     ipfs: { ...ipfs, blockPut: guardedIpfs.blockPut, unpinTemporary: removal.unpinTemporary },
     ledger,

@@ -13,7 +13,7 @@ import type { ConsensusPolicy, PartSettings, Reads, Writes } from '@cluster/peer
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import type { PublishDeps } from '@cluster/publishing'
-import type { Capacity, History, Undo } from '@cluster/replica'
+import type { Capacity, History, Throttle, Undo } from '@cluster/replica'
 import type { Holdings } from '../holdings/service.ts'
 import type { BackupGuard, PeerNames } from '../membership/peers/index.ts'
 import type { Placement } from '../placement/index.ts'
@@ -30,6 +30,7 @@ export interface WriteDeps extends Pick<PublishDeps, 'reader'> {
   readonly placement: Pick<Placement, 'allocate' | 'asRequested' | 'holdersToKeep' | 'isUp' | 'reserve'>
   readonly history: History
   readonly capacity: Pick<Capacity, 'sizes' | 'assertStateRoom'>
+  readonly removalThrottle: Pick<Throttle, 'admit'>
   readonly ipfs: Pick<IpfsPort, 'blockGet' | 'id' | 'needsSearchMarks' | 'resolve'>
   readonly clock: Clock
   readonly logger: Logger

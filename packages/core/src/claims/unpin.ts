@@ -38,6 +38,7 @@ const DAG_TIMEOUT_MS = 60_000
 /** Unpins a CID and returns its former pin. For a meta pin, the shards and the cluster DAG are unpinned too. */
 export async function unpinCid(deps: WriteDeps, cid: CidText, options: ChangeOptions = {}): Promise<Pin> {
   assertWritable(deps)
+  await deps.removalThrottle.admit(1, options)
   const pin = await pinToUnpin(deps, cid, options)
   await unpinRoot(deps, pin, asOperation(deps, 'unpin', options))
   logUnpinned(deps, pin, options)

@@ -20,7 +20,7 @@ import { CollectionPlan, type PlanDeps } from './plan.ts'
 import type { CollectionHolds, HoldRegistry } from './registry.ts'
 import { type CollectionKind, yieldsTo } from './rules.ts'
 
-/** How long a collection waits for the running unpins, whose blocks it is expected to free. */
+/** How long an unattended collection waits for the running unpins, whose blocks it is expected to free. */
 const UNPINS_WAIT_MS = 10_000
 /** Kubo may have to list all its blocks to tell their size, and uploads wait meanwhile. */
 const SIZE_WAIT_MS = 5_000
@@ -31,7 +31,7 @@ export interface CollectDeps extends PlanDeps {
   readonly state: Pick<StateReader, 'get'>
   readonly policy: ConsensusPolicy
   readonly pins: { pinClusterDags(options: AbortOptions): Promise<void> }
-  readonly tracker: Pick<ControlledTracker, 'awaitRunning' | 'pause' | 'pinLocalContent'>
+  readonly tracker: Pick<ControlledTracker, 'awaitRunning' | 'awaitUnpins' | 'pause' | 'pinLocalContent'>
   readonly store: Pick<BlockStore, 'beginCollection' | 'leaseNodes' | 'whenRecovered'>
   readonly autoGc?: Pick<AutoGc, 'beginCollection'> | undefined
   readonly reader: Pick<BlockReader, 'copiesOf'>
@@ -61,6 +61,8 @@ export async function collectBlocks(
   { onKey, ...options }: { readonly onKey?: (key: GcKey) => void } & AbortOptions,
 ): Promise<Collected> {
   const { holds, tracker, store, ipfs, autoGc } = deps
+  // This can take long, so it comes before anything that waits for a collection.
+  if (isByUser(kind)) await catchUpOrThrow(deps, options).then(() => tracker.awaitUnpins(options))
   const onCollected = autoGc?.beginCollection(kind, options)
   // While IPFS rebuilds its index, the steps below would take stored content for missing, and leave it unprotected.
   const indexVersion = await ipfs.indexVersion({ ...options, waits: kind === 'forced' })
@@ -69,7 +71,7 @@ export async function collectBlocks(
   using held = new DisposableStack()
   const collection = held.use(await holds.beginCollection(kind, options))
   const plan = await planCollection(deps, collection, held, options)
-  const before = kind === 'manual' || kind === 'forced' ? await repoSize(deps, options) : undefined
+  const before = isByUser(kind) ? await repoSize(deps, options) : undefined
   let after: Promise<number | undefined> | undefined
   const measure = () => (after ??= before === undefined ? undefined : repoSize(deps, options))
   const onSwept = () => {
@@ -89,6 +91,8 @@ export async function collectBlocks(
   return { unconfirmed: plan.unconfirmed, freedBytes, ...onDisk }
 }
 
+const isByUser = (kind: CollectionKind): boolean => kind === 'manual' || kind === 'forced'
+
 /** Pins what the pinset needs, and reads the holds. What it pauses for that stays so until `held` is disposed of. */
 async function planCollection(
   deps: CollectDeps,
@@ -106,9 +110,10 @@ async function planCollection(
   }
   await catchUpOrThrow(deps, options)
   await deps.pins.pinClusterDags(options)
-  await within(clock, UNPINS_WAIT_MS, options, (to) => tracker.awaitRunning('unpins', to)).catch(() =>
-    options.signal?.throwIfAborted(),
-  )
+  if (!isByUser(collection.kind))
+    await within(clock, UNPINS_WAIT_MS, options, (to) => tracker.awaitRunning('unpins', to)).catch(() =>
+      options.signal?.throwIfAborted(),
+    )
   // Without room, any collection gives up the uploads that one on a full disk would.
   const endsInterrupted = yieldsTo('interrupted-upload', collection.kind) || (await capacity.room(options)) <= 0
   await uploads.endDueLeases({ ...options, endsInterrupted })

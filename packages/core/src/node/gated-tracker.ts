@@ -33,6 +33,7 @@ export const trackerBehind = (gate: ReadGate, tracker: ControlledTracker): Contr
   explain: (cid) => tracker.explain(cid),
   isRepairing: (cid) => tracker.isRepairing(cid),
   awaitRunning: (kind, options) => tracker.awaitRunning(kind, options),
+  awaitUnpins: (options) => tracker.awaitUnpins(options),
   pause: (options) => tracker.pause(options),
   pinLocalContent: (options) => tracker.pinLocalContent(options),
 })

@@ -11,6 +11,7 @@ export interface ControlledTracker extends PinTracker {
   isRepairing(cid: string): boolean
   holding(cid: string, options: AbortOptions): Promise<Holding>
   awaitRunning(kind: 'pins' | 'unpins', options: AbortOptions): Promise<void>
+  awaitUnpins(options: AbortOptions): Promise<void>
   pause(options: { untilIdle: boolean } & AbortOptions): Promise<() => void>
   pinLocalContent(options: { onRunning?(cid: string): void } & AbortOptions): Promise<readonly string[]>
   released: ReleasedPins

@@ -20,6 +20,7 @@ import { OperationQueue } from './queue.ts'
 import { Retries } from './retries.ts'
 import { type Outcome, progressAfter, type Run } from './run.ts'
 import { isSameWork, type Step, step, type TrackerEvent } from './step.ts'
+import { Throttle } from './throttle.ts'
 
 const LOST_MAX = 10_000
 const QUEUE_FULL: Failure = {
@@ -41,6 +42,8 @@ interface Events {
   pinned: [cid: CidText]
   /** Bulk work did not fit in the queue. */
   overflow: []
+  /** An attempt has ended, with any outcome. */
+  ended: [operation: Operation]
   /** Nothing is pending for the CID any more. */
   done: [cid: CidText]
 }
@@ -52,6 +55,8 @@ export class Operations extends EventEmitter<Events> {
   readonly lost = new Set<CidText>()
   /** Unless this is empty, some pending work has no operation. */
   readonly overflow = new Overflow()
+  /** Each kind of write waits apart, so that a removal of many pins does not hold up uploads for as long. */
+  readonly throttles: Readonly<Record<'uploads' | 'removals', Throttle>>
   readonly #deps: OperationsDeps
   /** All operations except those that are packed into a backlog. */
   readonly #objects = new Map<CidText, Operation>()
@@ -71,6 +76,10 @@ export class Operations extends EventEmitter<Events> {
       change(operation, { rank: ++this.#arrivals })
       this.#objects.set(operation.cid, operation)
     })
+    this.throttles = {
+      uploads: new Throttle(deps.clock, () => this.queue.recentLocal + this.queue.singleUnpins),
+      removals: new Throttle(deps.clock, () => this.queue.singleUnpins),
+    }
     // An operation that was started early for a garbage collection is requeued when that attempt ends.
     this.#retries = new Retries(deps.clock, (operation) => hasFailed(operation.state) && this.retry(operation))
   }
@@ -147,6 +156,7 @@ export class Operations extends EventEmitter<Events> {
   stop(): void {
     this.#stopped = true
     this.#retries.stop()
+    for (const throttle of Object.values(this.throttles)) throttle.release()
   }
 
   /** Creates or updates the operation for a CID, given its entry in the pinset. The caller must then call `wake`. */
@@ -252,6 +262,9 @@ export class Operations extends EventEmitter<Events> {
       if (outcome.type === 'done') logDone(this.#deps, operation, run)
       this.dispatch(operation, { type: 'ended', run, outcome })
     }
+    this.throttles.uploads.progressed()
+    if (target.kind === 'unpin') this.throttles.removals.progressed()
+    this.emit('ended', operation)
   }
 
   /** Derives from the pinset what this peer has to do for a CID. `before` is the target of its pending operation. */

@@ -33,6 +33,7 @@ import { LossCheck } from './loss-check.ts'
 import { createsPin, hasFailed, runOf } from './operation.ts'
 import type { Operations } from './operations.ts'
 import { OVERFLOW_TEXT } from './overflow.ts'
+import { awaitPendingUnpins } from './pending-unpins.ts'
 import { ReleasedPins } from './released-pins.ts'
 import { RepairReads } from './repair-reads.ts'
 import { countWork } from './work.ts'
@@ -249,6 +250,17 @@ export class StatePinTracker implements PinTracker, Startable {
   /** Resolves when the pins or unpins that are running now have ended or stalled. It holds up no others. */
   awaitRunning(kind: 'pins' | 'unpins', options: AbortOptions): Promise<void> {
     return this.#executor.awaitRunning(kind, options)
+  }
+
+  /** Resolves when the unpins of the pins that have been removed so far have ended or stalled. */
+  async awaitUnpins(options: AbortOptions): Promise<void> {
+    const { clock, logger } = this.#deps
+    // After a start, it finds the unpins that are left. `pinLocalContent` reports its failure.
+    if (!this.#comparison.isDone) await this.#comparison.complete(options).catch(() => options.signal?.throwIfAborted())
+    if (!(await awaitPendingUnpins(this.#operations, clock, options)))
+      logger.warn(
+        'IPFS completes no unpins, so this collection keeps their blocks. Check the IPFS node, and run it again',
+      )
   }
 
   /**

@@ -95,6 +95,16 @@ export class OperationQueue {
     return this.#pools.local.sizeAt(BULK) + this.#pools.local.sizeAt(OLD_BULK)
   }
 
+  /** The queued first attempts at recent pins whose content may be local, apart from bulk work. */
+  get recentLocal(): number {
+    return this.#pools.local.sizeAt(BATCHED) + this.#pools.local.sizeAt(SINGLE)
+  }
+
+  /** The queued unpins of removed pins, apart from bulk work. */
+  get singleUnpins(): number {
+    return this.#pools.unpin.sizeAt(UNPIN)
+  }
+
   /** The number of queued pins that a member holds. */
   get fetchable(): number {
     return this.#pools.member.size

@@ -90,6 +90,7 @@ class Peer {
       ledger: new Ledger(this.ledger),
       state,
       operations,
+      throttle: { admit: async () => {} },
       policy: { catchUp: () => (this.hasLeader ? Promise.resolve() : Promise.reject(new Error('no leader'))) },
       isLeaving: () => this.isLeaving,
       clock,
@@ -395,9 +396,9 @@ describe('a collection', () => {
     const peer = new Peer()
     const { pin } = peer.ipfs
     const slow = Promise.withResolvers<void>()
-    vi.spyOn(peer.ipfs, 'pin').mockImplementationOnce((...args) => slow.promise.then(() => pin(...args)))
+    const spy = vi.spyOn(peer.ipfs, 'pin').mockImplementationOnce((...args) => slow.promise.then(() => pin(...args)))
     void peer.store.storeAll({ upload: 'u', blocks: [one] })
-    await settle()
+    while (spy.mock.calls.length === 0) await settle()
     const keeps = peer.keeps(one)
     await settle()
     slow.resolve()
@@ -654,4 +655,22 @@ it('a leaving peer begins no upload, awaits the pins of the others, and gives up
   peer.commit(pinOf(one.cid))
   expect(await store.uploadsFinished({})).toBe(true)
   expect(await store.endUpload({ upload: 'stalled', roots: [two.cid] })).toBe(false)
+})
+
+it('looks up the pin of an upload equally often, however many uploads follow before IPFS pins it', async () => {
+  const peer = new Peer()
+  const lookups = vi.spyOn(peer.state, 'get')
+  const blocks = files(20)
+  for (const block of blocks) {
+    await peer.store.storeAll({ upload: block.cid, blocks: [block] })
+    peer.commit(pinOf(block.cid))
+    await peer.store.endUpload({ upload: block.cid, roots: [block.cid] })
+    await peer.clock.advance(1_000)
+  }
+  expect(new Set(blocks.map(({ cid }) => lookups.mock.calls.filter(([each]) => each === cid).length))).toEqual(
+    new Set([2]),
+  )
+  expect(await peer.keeps(one)).toBe(true)
+  await peer.confirm(one.cid)
+  expect(await peer.keeps(one)).toBe(false)
 })

@@ -219,10 +219,14 @@ export class Leases implements HoldSource {
     this.#releaseOverQuota()
   }
 
-  /** Call this before the pinset catches up, and the result once it has. That ends the leases which are due. */
-  beforeCatchUp(): () => Promise<void> {
+  /**
+   * Call this before the pinset catches up, and the result once it has. That ends the leases which are due. A lease that
+   * has been looked up before is ended by the tracker's work, so only a collection needs to look up `all` again.
+   */
+  beforeCatchUp(which: 'new' | 'all'): () => Promise<void> {
     const at = this.#deps.clock.monotonic()
-    const finished = [...this.#leases.values().filter(({ roots }) => roots !== undefined)]
+    const isDue = ({ roots, isCaughtUp }: Lease) => roots !== undefined && (which === 'all' || !isCaughtUp)
+    const finished = [...this.#leases.values().filter(isDue)]
     return async () => {
       this.#caughtUpAt = Math.max(this.#caughtUpAt, at)
       for (const lease of finished) lease.isCaughtUp = true

@@ -29,6 +29,7 @@ import type { CID } from 'multiformats/cid'
 import { sizeOf, type UploadRoom } from '../../capacity/upload-room.ts'
 import type { Holds } from '../../holds.ts'
 import { confirms, hadReplica, type Ledger } from '../../tracker/ledger.ts'
+import type { Throttle } from '../../tracker/throttle.ts'
 import type { BlockReader } from '../read/reader.ts'
 import type { VerifiedBlocks } from '../verified.ts'
 import { Arrivals } from './arrivals.ts'
@@ -55,6 +56,7 @@ export interface BlockStoreDeps extends LeasesDeps, WriterDeps {
   readonly ipfs: WriterDeps['ipfs'] & LeaseNodesDeps['ipfs'] & LeasesDeps['ipfs']
   readonly holds: Holds
   readonly ledger: Ledger
+  readonly throttle: Pick<Throttle, 'admit'>
   readonly workers: Workers
   readonly verified: VerifiedBlocks
   readonly reader: Pick<BlockReader, 'forPinning'>
@@ -125,7 +127,8 @@ export class BlockStore {
     return this.#deps.copies.states(blocks, options)
   }
 
-  async beginUpload(terms: BeginUpload, _options?: AbortOptions): Promise<'push'> {
+  async beginUpload(terms: BeginUpload, options: AbortOptions = {}): Promise<'push'> {
+    await this.#deps.throttle.admit(1, options)
     this.#begin(terms, { isShort: false })
     return 'push'
   }
@@ -160,6 +163,8 @@ export class BlockStore {
 
   /** Begins a small upload, and stores all its blocks. Its lease lasts a minute, unless it is renewed. */
   async storeAll({ upload, blocks }: SmallUpload, options: WriteOptions = {}): Promise<void> {
+    using _ = borrowBuffers(blocks.map(({ data }) => data))
+    await this.#deps.throttle.admit(1, options)
     const lease = this.#begin(plainTerms(upload), { isShort: true })
     await this.#releasingOnError(lease, () => this.#storeWhole(lease, blocks, options))
   }
@@ -169,6 +174,7 @@ export class BlockStore {
    * taken for its root.
    */
   async storeStream(stream: AsyncIterable<Block>, { signal }: AbortOptions = {}): Promise<void> {
+    await this.#deps.throttle.admit(1, signal ? { signal } : {})
     const lease = this.#begin(plainTerms(randomUUID()), { isShort: true })
     const failed = new AbortController()
     const options = { signal: signal === undefined ? failed.signal : AbortSignal.any([signal, failed.signal]) }
@@ -276,7 +282,7 @@ export class BlockStore {
     const { leases, gate, ipfs, clock } = this.#deps
     const held = new DisposableStack()
     held.defer(() => this.#catchUps.trigger())
-    const onCaughtUp = leases.beforeCatchUp()
+    const onCaughtUp = leases.beforeCatchUp('all')
     const endDueLeases: Collection['endDueLeases'] = async ({ endsInterrupted, ...options }) => {
       await onCaughtUp()
       if (endsInterrupted || ipfs.leaseProtection() === 'none') leases.releaseInterrupted()
@@ -290,7 +296,7 @@ export class BlockStore {
   async #catchUp(signal: AbortSignal): Promise<undefined> {
     const { leases, policy, clock } = this.#deps
     if (!leases.awaitsCatchUp) return
-    const onCaughtUp = leases.beforeCatchUp()
+    const onCaughtUp = leases.beforeCatchUp('new')
     try {
       await unlessAborted(policy.catchUp({ signal }), signal)
       // Such a collection has caught up earlier, and may know nothing of the pins that would end these leases.

@@ -28,6 +28,7 @@ export function wireAccounts(inputs: ServiceInputs, services: Services): Account
     history,
     credentials,
     capacity: inputs.capacity.capacity,
+    removalThrottle: inputs.capacity.operations.throttles.removals,
     adminStates,
     backupGuard,
     holdings: inputs.replication.holdings,

@@ -28,6 +28,7 @@ export function wirePins(
     peerSet,
     history,
     capacity,
+    removalThrottle: inputs.capacity.operations.throttles.removals,
     peerNames,
     reader,
     holdings: inputs.replication.holdings,
