@@ -4,6 +4,8 @@ export interface ReplicaCount {
   readonly confirmed: number
   /** As in `Replication`, but without the replicas on peers that are offline for maintenance. */
   readonly required: number
+  /** Set if no replica is confirmed, but a running peer has yet to check whether it holds one. */
+  readonly isUnchecked?: boolean
 }
 
 export const isUnderReplicated = ({ confirmed, required }: ReplicaCount): boolean => confirmed < required
@@ -17,10 +19,11 @@ export interface Replication {
   readonly required: number
   /**
    * Whether the pin is known to have its minimum of replicas, which for factor -1 is two unless there is only one peer.
-   * Those on unreachable peers count if they were confirmed before. The pinning service lists such pins as `pinned`.
-   * To know that an original can go, use `status`.
+   * Those on unreachable peers count if they were confirmed before. To know that an original can go, use `status`.
    */
   readonly isStored: boolean
+  /** Set if the pin is not stored, but has been, and a copy is left. The pinning service lists both kinds as `pinned`. */
+  readonly wasStored?: boolean
   /** The names of the peers that should hold the pin, and were skipped. */
   readonly unreachable: readonly string[]
   /** Why the pin cannot get its required replicas until a peer recovers or is replaced. */
@@ -38,6 +41,11 @@ export interface ReplicaHealth {
   readonly unavailable: number
   /** The unavailable pins whose content has yet to come from the IPFS network. Missing if there are none. */
   readonly unfetched?: number
+  /**
+   * The under-replicated pins that were left out of `unavailable`, because a running peer has yet to check whether it
+   * holds them. Only among the faults, and missing if there are none.
+   */
+  readonly unchecked?: number
   /** The under-replicated pins that were left out as in progress. Missing if there are none. */
   readonly inProgress?: number
   /**

@@ -76,7 +76,7 @@ const pinLines = (mark: string, pins: readonly PinFault[], more: number, state =
 export function replicaShortage(cid: string, replicas: ReplicaCount): string | undefined {
   const { confirmed, required } = replicas
   if (confirmed > 0 && !isUnderReplicated(replicas)) return undefined
-  const state = confirmed === 0 ? 'unavailable' : 'under-replicated'
+  const state = confirmed === 0 && !replicas.isUnchecked ? 'unavailable' : 'under-replicated'
   return `${cid} is ${state}: ${confirmed} of ${count(required, 'required replica')} confirmed. See "pin explain ${cid}"`
 }
 

@@ -17,7 +17,7 @@ export const sizeText = (size: number): string => `Size: ${humanBytes(BigInt(siz
 export function sizeAndReplicasText({ size, replicas }: GlobalPinInfo): string {
   const fields = size === undefined ? [] : [sizeText(size)]
   if (replicas !== undefined && isUnderReplicated(replicas)) {
-    const word = replicas.confirmed === 0 ? 'UNAVAILABLE' : 'UNDER-REPLICATED'
+    const word = replicas.confirmed === 0 && !replicas.isUnchecked ? 'UNAVAILABLE' : 'UNDER-REPLICATED'
     fields.push(`Replicas: ${replicas.confirmed} of ${replicas.required} | ${word}`)
   }
   return fields.join(' | ')

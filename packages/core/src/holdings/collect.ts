@@ -70,7 +70,8 @@ export async function collect(deps: CollectDeps, report: Report, asked: CollectO
     if (!report.isReachable) await readStatuses(deps, report, options)
   } catch (err) {
     asked.signal?.throwIfAborted()
-    report.isReachable ||= isOneOf(err, ['STARTING', 'CATCHING_UP'])
+    report.isStarting = isOneOf(err, ['STARTING', 'CATCHING_UP'])
+    report.isReachable ||= report.isStarting
     report.isRefused = deps.policy.isRefusal(err)
     report.error = errorText(err)
   }
@@ -97,6 +98,7 @@ async function readReport({ replicaReport, adminStates, clock }: CollectDeps, re
       for (const [cid, deviation] of chunk.pins) report.add(cid, deviation)
     } else {
       report.error = chunk.error
+      report.isStarting = !report.confirms && !report.lacksIpfs
       report.isBehind = chunk.isBehind
       report.ipfsId = chunk.ipfsId
     }

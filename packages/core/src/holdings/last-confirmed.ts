@@ -85,6 +85,12 @@ export class LastConfirmed {
     return last === undefined ? predates(pin, presumedAt) : wasHeld(last, pin)
   }
 
+  /** Whether a member has reported that it lacks a pin, and is not about to get it. */
+  lacked(peer: PeerId, pin: Pin): boolean {
+    const deviation = this.#confirmations.get(peer)?.report.deviationOf(pin.cid)
+    return deviation !== undefined && deviation !== 'unchecked' && deviation !== 'fetching'
+  }
+
   /** Whether a member held a pin that has not been edited since. */
   heldAsWritten(peer: PeerId, pin: Pin): boolean {
     const last = this.#confirmations.get(peer)
@@ -117,4 +123,5 @@ const isCovered = ({ at, edited, gained }: Confirmation, pin: Pin): boolean =>
   (predates(pin, at) || edited?.has(pin.cid) === true) && !gained?.has(pin.cid)
 
 /** Peers store whole seconds, so the timestamp is rounded up. */
-const predates = ({ timestamp = 0n }: Pin, ms: number): boolean => millisOf(timestamp) + 999 < ms
+export const predates = ({ timestamp = 0n }: Pick<Pin, 'timestamp'>, ms: number): boolean =>
+  millisOf(timestamp) + 999 < ms

@@ -36,6 +36,8 @@ export class Report {
   error = 'it has not replied'
   /** Whether the member was behind the log index that the request asked for, or was still listing its pins. */
   isBehind = false
+  /** Whether the member is running, but has yet to catch up, or to compare the pinset with its IPFS node. */
+  isStarting = false
   /** What the member runs. Go peers have no reconciler. It is `unknown` if a peer refuses to report, and is no Go peer. */
   kind: 'current' | 'go' | 'unknown' = 'current'
   role: ReconcilerRole = 'none'
@@ -90,7 +92,7 @@ export class Report {
    * entries, in any order.
    */
   get fingerprint(): string {
-    return `${this.peer} ${this.confirms} ${this.isBehind} ${this.kind} ${this.#checksum}`
+    return `${this.peer} ${this.confirms} ${this.isBehind} ${this.isStarting} ${this.kind} ${this.#checksum}`
   }
 
   /**
@@ -120,6 +122,15 @@ export class Report {
 
   stateOf(pin: Pin): ReplicaState {
     return this.confirms ? this.#reportedState(pin) : 'unknown'
+  }
+
+  /**
+   * Whether the member, whose replica is in `state`, may hold a pin, and will tell once it has looked at its IPFS node. A
+   * Go peer reports its downloads as `unchecked` too.
+   */
+  isChecking(pin: Pin, state: ReplicaState | undefined): boolean {
+    if (this.isStarting) return this.isReliedOn && isAllocatedTo(pin, this.peer)
+    return this.kind === 'current' && state === 'unchecked' && (this.deviationOf(pin.cid) ?? state) === state
   }
 
   /** The state that `stateOf` hides because of `sharesWith`. */

@@ -22,6 +22,7 @@ import { ReplicaGuard } from './guard.ts'
 import { Inquiry } from './inquiry.ts'
 import type { LastConfirmed } from './last-confirmed.ts'
 import { LastSeen } from './last-seen.ts'
+import type { OnceStored } from './once-stored.ts'
 import type { OwnHoldings } from './own-holdings.ts'
 import { Probe, type ProbeDeps } from './probe.ts'
 import { discountSharedNodes, type LatestReports, Report } from './report.ts'
@@ -46,6 +47,7 @@ export interface HoldingsDeps extends DomainsDeps, Omit<VerdictDeps, keyof Domai
   readonly monitor: DomainsDeps['monitor'] & VerdictDeps['monitor']
   readonly reports: LatestReports
   readonly lastConfirmed: LastConfirmed
+  readonly onceStored: OnceStored
   readonly ipfs: ReporterDeps['ipfs']
   readonly identity: Pick<OwnIdentity, 'current'>
   readonly adminStates: AdminStates
@@ -80,6 +82,7 @@ export class Holdings {
   readonly keptContentReads: DepartureReads
   readonly lastSeen: LastSeen
   readonly lastConfirmed: LastConfirmed
+  readonly onceStored: OnceStored
   readonly #deps: HoldingsDeps
   readonly #surveyDeps: SurveyDeps
   readonly #collectDeps: CollectDeps
@@ -110,6 +113,7 @@ export class Holdings {
     const { self, state, log, remote, reports, identity, adminStates, monitor, policy, clock } = deps
     this.#deps = deps
     this.lastConfirmed = deps.lastConfirmed
+    this.onceStored = deps.onceStored
     this.reporter = new Reporter({ ...deps, appliedIndex: () => log.appliedIndex(), role: () => this.#role() })
     const probe = new Probe(deps)
     this.probe = probe

@@ -154,6 +154,17 @@ export class Survey implements Disposable {
     return Math.min(...counts.map((count) => count || everywhere))
   }
 
+  /** Whether a member that is running has yet to look whether it holds a pin. */
+  isBeingChecked({ pin, replicas }: ObservedPin): boolean {
+    return this.reports.values().some((report) => report.isChecking(pin, replicas.get(report.peer)))
+  }
+
+  /** The peers that were down, or without their IPFS node. */
+  get absent(): readonly PeerId[] {
+    const down = this.reports.values().filter(({ isReachable, lacksIpfs }) => !isReachable || lacksIpfs)
+    return [...down.map(({ peer }) => peer), ...this.#result.offline]
+  }
+
   /** The confirmed replicas that a pin can rely on, counted as in `fewestAllocated`. */
   reliableReplicasOf(observed: ObservedPin): number {
     if (!isEverywhere(observed.pin)) return countOf(observed).confirmed

@@ -17,6 +17,7 @@ import type { Progress } from '@cluster/peer-kit/rpc'
 import type { PeerNames } from '../membership/peers/index.ts'
 import type { LastConfirmed } from './last-confirmed.ts'
 import { isConfirmed, minimumOf, type ObservedPin } from './observed.ts'
+import type { OnceStored } from './once-stored.ts'
 import type { LatestReports } from './report.ts'
 import { isUp, type UpDeps } from './up.ts'
 
@@ -25,7 +26,8 @@ export interface VerdictDeps extends LivenessDeps, Pick<UpDeps, 'isDisconnected'
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly peerNames: Pick<PeerNames, 'nameOf' | 'nodeOf'>
   readonly reports: LatestReports
-  readonly lastConfirmed: Pick<LastConfirmed, 'held'>
+  readonly lastConfirmed: Pick<LastConfirmed, 'held' | 'lacked'>
+  readonly onceStored: Pick<OnceStored, 'has' | 'add'>
   readonly isConnected: (peer: PeerId) => boolean
 }
 
@@ -121,7 +123,11 @@ export class Verdicts {
 
   byStatus(pin: Pin, info: GlobalPinInfo): Replication {
     const replication = replicationOf(minimumOf(pin), this.#inStatus(pin, info, pin.timestamp))
-    return replication.isStored ? replication : { ...replication, isStored: this.#isStored(pin, info) }
+    const { onceStored } = this.#deps
+    const isStored = replication.isStored || this.#isStored(pin, info)
+    if (isStored) onceStored.add(pin)
+    const wasStored = !isStored && onceStored.has(pin) && this.#hasCopy(pin, info)
+    return { ...replication, isStored, ...(wasStored && { wasStored }) }
   }
 
   /** Whether a pin is replicated, also on its trusted peers alone. A stranger's word is no reason to delete anything. */
@@ -191,13 +197,31 @@ export class Verdicts {
     })
   }
 
-  /** Also counts the replicas that unreachable peers have confirmed, and those that former peers keep while the pin moves. */
-  #isStored(pin: Pin, info: GlobalPinInfo): boolean {
-    const { reports, lastConfirmed } = this.#deps
+  /** Includes the replicas that former peers keep while the pin moves. */
+  #withRetained(pin: Pin, info: GlobalPinInfo): PeerReplica[] {
     const all = this.#inStatus(pin, info)
-    for (const [peer, report] of reports.latest)
+    for (const [peer, report] of this.#deps.reports.latest)
       if (!isAllocatedTo(pin, peer) && report.stateOf(pin) === 'retained')
         all.push({ peer, name: peer, state: 'pinned', node: report.ipfsId })
+    return all
+  }
+
+  /** For a pin that has been stored. A peer that is absent, or is checking its replica, has one unless it has said otherwise. */
+  #hasCopy(pin: Pin, info: GlobalPinInfo): boolean {
+    const { reports, lastConfirmed, policy } = this.#deps
+    return this.#withRetained(pin, info).some(({ peer, node, state, error }) => {
+      // A member that has never had an IPFS node has no `node`.
+      if (state === 'unreachable')
+        return !!node && policy.membershipOf(peer) !== 'non-member' && !lastConfirmed.lacked(peer, pin)
+      const deviation = reports.latest.get(peer)?.deviationOf(pin.cid) ?? 'unchecked'
+      return state === 'pinned' || (state !== 'failed' && !error && deviation === 'unchecked')
+    })
+  }
+
+  /** Also counts the replicas that unreachable peers have confirmed. */
+  #isStored(pin: Pin, info: GlobalPinInfo): boolean {
+    const { lastConfirmed } = this.#deps
+    const all = this.#withRetained(pin, info)
     const isHeld = ({ peer, state }: PeerReplica) => state === 'unreachable' && lastConfirmed.held(peer, pin)
     return replicationOf(
       minimumOf(pin),

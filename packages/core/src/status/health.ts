@@ -24,7 +24,7 @@ import { type AdminStates, decodePing, pingLifetimeMs, WHOLE_CLUSTER } from '../
 import { EditedPins } from './edited-pins.ts'
 import { type FaultAlertsDeps, faultAlerts } from './fault-alerts.ts'
 import { NewPins } from './new-pins.ts'
-import { type Condition, conditionsOf, type Tally, tallyOf } from './tally.ts'
+import { type Condition, type Counted, conditionsOf, type Tally, tallyOf } from './tally.ts'
 import type { UnfetchedDeps } from './unfetched.ts'
 
 export interface HealthDeps extends FaultAlertsDeps, UnfetchedDeps {
@@ -97,9 +97,9 @@ export class HealthMonitor {
     return this.#latest?.counts
   }
 
-  /** The members whose replicas `counts` includes. */
-  get confirming(): readonly PeerId[] {
-    return this.#latest?.confirming ?? []
+  /** The members whose replicas `counts` includes, and those that were absent. */
+  get counted(): Counted {
+    return this.#latest ?? { confirming: [], absent: [] }
   }
 
   get alerts(): readonly Alert[] {
@@ -171,13 +171,16 @@ export class HealthMonitor {
   async #count(options: SurveyOptions): Promise<Pick<Tally, 'counts' | 'listed'> & { isSettled: boolean }> {
     const { holdings, adminStates, clock, settings, policy } = this.#deps
     const askedAt = clock.monotonic()
+    const { onceStored } = holdings
+    using count = onceStored.beginCount()
     using survey = await holdings.survey(options)
     using work = new Stopwatch(clock)
     const tally = await tallyOf(
-      { ...this.#deps, newPins: this.#newPins, editedPins: this.#editedPins, askedAt },
+      { ...this.#deps, newPins: this.#newPins, editedPins: this.#editedPins, onceStored, askedAt },
       survey,
       this.#latest,
     )
+    count.end(policy.watchesOtherPeers ? tally.neverStored : undefined)
     this.#editedPins.keepOnly(tally.rechecking, askedAt)
     this.#newPins.keepOnly(tally.waiting, askedAt)
     const { counts, listed, exceptions } = tally

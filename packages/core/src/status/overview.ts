@@ -25,6 +25,7 @@ import { type AdminStates, type BackupGuard, peerStateOf } from '../membership/p
 import { AllocationCheck, type AllocationCheckDeps } from './allocation-check.ts'
 import { OwnOverview, type OwnOverviewDeps } from './own-overview.ts'
 import { StoppedBackups, type StoppedBackupsDeps } from './stopped-backups.ts'
+import type { Counted } from './tally.ts'
 import { type WritesDeps, writeCapacityOf } from './writes.ts'
 
 export interface OverviewDeps extends OwnOverviewDeps, AllocationCheckDeps, StoppedBackupsDeps {
@@ -49,11 +50,17 @@ const OVERVIEW_TIMEOUT_MS = 1_500
 const NEIGHBOURS = 2
 const NO_RESPONSE = 'it did not respond to this peer'
 
-/** Leaves out the fewest replicas if a peer has failed since they were counted, because that number would overstate. */
-function stillTrue(replicas: ReplicaHealth, counted: readonly PeerId[], peers: readonly PeerOverview[]): ReplicaHealth {
+/**
+ * Leaves out the fewest replicas if a peer has failed since they were counted, because that number would overstate. A
+ * peer that has returned since may hold the pins that were unavailable.
+ */
+function stillTrue(replicas: ReplicaHealth, counted: Counted, peers: readonly PeerOverview[]): ReplicaHealth {
   const up = new Set(peers.flatMap(({ peer, error, ipfsError }) => (error === '' && ipfsError === '' ? peer : [])))
   const { fewestReplicas: _, copying: __, ...rest } = replicas
-  return counted.every((peer) => up.has(peer)) ? replicas : rest
+  const { unavailable, unfetched = 0, unchecked = 0 } = replicas
+  if (unavailable > unfetched && counted.absent.some((peer) => up.has(peer)))
+    return { ...rest, unavailable: unfetched, unchecked: unchecked + unavailable - unfetched }
+  return counted.confirming.every((peer) => up.has(peer)) ? replicas : rest
 }
 
 /** Gathers the facts of the cluster without reading individual pins, and evaluates the health conditions on them. */
@@ -77,8 +84,8 @@ export class Overview {
     return this.#own.measure(status, options)
   }
 
-  /** Calls all members. `counted` are those whose replicas the counts in `status` include. */
-  async all(status: PeerStatus, counted: readonly PeerId[], options: AbortOptions = {}): Promise<ClusterOverview> {
+  /** Calls all members. `counted` says whose replicas the counts in `status` include. */
+  async all(status: PeerStatus, counted: Counted, options: AbortOptions = {}): Promise<ClusterOverview> {
     const { self, peerSet, settings, clock, state, monitor } = this.#deps
     const call = (peer: PeerId, to: AbortOptions) => (peer === self ? this.here(status, to) : this.#ask(peer, to))
     const members = [...peerSet.storagePeers()].sort()
@@ -118,7 +125,7 @@ export class Overview {
    * The conditions that this peer notifies of: its own, and those of the cluster. Every peer may poll this, so it relies
    * on pings instead of calling all members.
    */
-  async conditions(status: PeerStatus, options?: AbortOptions): Promise<Evaluation> {
+  async conditions(status: PeerStatus, counted: Counted, options?: AbortOptions): Promise<Evaluation> {
     const { self, peerSet, clock } = this.#deps
     const [own, allocationError, stoppedBackups] = await Promise.all([
       this.here(status, options),
@@ -135,7 +142,7 @@ export class Overview {
     const refusesSaves = await this.#refusesSaves(peers)
     const isEverywhere = this.#deps.settings.replicationFactorMin < 0
     const facts = { isEverywhere, peers, replicas: status.replicas, allocationError, refusesSaves, stoppedBackups }
-    const { present, unknown } = evaluate(facts, clock.now())
+    const { present, unknown } = evaluate({ ...facts, hasUncountedPeers: counted.absent.length > 0 }, clock.now())
     return {
       present: present.filter(({ name, peer }) => peer === self || CONDITIONS[name].scope === 'cluster'),
       unknown,

@@ -15,7 +15,7 @@ import { type ConsensusPolicy, DAG_READ_TIMEOUT_MS, partsOf } from '@cluster/pee
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { within } from '@cluster/runtime'
 import { adjustForUnknownMembers, type ReplicaState, sharingOf } from '../holdings/observed.ts'
-import { stateOfStatus } from '../holdings/report.ts'
+import { type Report, stateOfStatus } from '../holdings/report.ts'
 import type { Holdings } from '../holdings/service.ts'
 import { needsReplicas } from '../holdings/suspects.ts'
 import { countOf, observedReplication } from '../holdings/verdicts.ts'
@@ -91,7 +91,9 @@ function countByStatus(deps: PinCountDeps, pin: Pin, { peerMap }: GlobalPinInfo)
     const status = reported && isAllocatedTo(pin, peer) ? peerMap.get(peer) : undefined
     return status === undefined ? reported : stateOfStatus(status, pin)
   })
-  return countOf({ pin, replicas: states, offline, excused, sharing })
+  const count = countOf({ pin, replicas: states, offline, excused, sharing })
+  const isChecking = (report: Report) => report.isChecking(pin, states.get(report.peer))
+  return count.confirmed === 0 && holdings.reports.values().some(isChecking) ? { ...count, isUnchecked: true } : count
 }
 
 /**

@@ -5,7 +5,7 @@ import type { HealthMonitor } from './health.ts'
 
 /** Implements the option `withReplication` of `ClusterApi.statusAll`. Healthy pins are not read from the pinset. */
 export async function* withReplication(
-  { state, holdings }: { readonly state: StateReader; readonly holdings: Pick<Holdings, 'verdicts'> },
+  { state, holdings }: { readonly state: StateReader; readonly holdings: Pick<Holdings, 'verdicts' | 'onceStored'> },
   health: HealthMonitor,
   lists: AsyncIterable<readonly GlobalPinInfo[]>,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
@@ -21,6 +21,11 @@ export async function* withReplication(
       (isEverywhere(info) ? known : info.allocations).every(
         (peer) => info.peerMap.get(peer)?.status === TrackerStatus.pinned,
       )
-    yield (await Promise.all(infos.map((info) => (isHealthy(info) ? info : judged(info))))).flat()
+    const listed = (info: GlobalPinInfo) => {
+      if (!isHealthy(info)) return judged(info)
+      holdings.onceStored.add({ cid: info.cid, timestamp: info.created })
+      return info
+    }
+    yield (await Promise.all(infos.map(listed))).flat()
   }
 }

@@ -153,8 +153,10 @@ export class StatusService {
   }
 
   async overview(options?: AbortOptions): Promise<ClusterOverview> {
-    const { confirming } = this.health
-    const overview = await this.#overview.all(this.ofPeer(), confirming, options)
+    const { counted } = this.health
+    const { confirming } = counted
+    const overview = await this.#overview.all(this.ofPeer(), counted, options)
+    if (overview.replicas?.unchecked) this.health.soon()
     if (!overview.peers.some(({ peer, error, ipfsError }) => error + ipfsError !== '' && confirming.includes(peer)))
       return overview
     // The count is from before a peer went down, so it cannot vouch for the replicas. Its faults remain faults.
@@ -169,7 +171,7 @@ export class StatusService {
 
   /** The health conditions of the cluster and of this peer. Unlike `overview`, it is cheap enough for every peer to poll. */
   conditions(options?: AbortOptions): Promise<Evaluation> {
-    return this.#overview.conditions(this.ofPeer(), options)
+    return this.#overview.conditions(this.ofPeer(), this.health.counted, options)
   }
 
   /** The peers whose ping has expired. Unlike `overview`, this calls none of them. */

@@ -10,19 +10,21 @@ import {
 import { CidSet } from '@cluster/pinset'
 import { type FailureDomains, isPlacedByUser } from '../holdings/domains.ts'
 import { isConfirmed, type ObservedPin } from '../holdings/observed.ts'
+import { LISTED_MAX, type OnceStored } from '../holdings/once-stored.ts'
 import type { Survey } from '../holdings/survey.ts'
-import { countOf } from '../holdings/verdicts.ts'
+import { countOf, observedReplication } from '../holdings/verdicts.ts'
 import type { EditedPins } from './edited-pins.ts'
 import { type NewPins, progressOf } from './new-pins.ts'
 import { countUnfetched, type UnfetchedDeps } from './unfetched.ts'
 
 export type Condition = Exclude<
   keyof ReplicaHealth,
-  'unfetched' | 'inProgress' | 'faults' | 'fewestReplicas' | 'copying'
+  'unfetched' | 'unchecked' | 'inProgress' | 'faults' | 'fewestReplicas' | 'copying'
 >
 
 export interface TallyDeps extends UnfetchedDeps {
   readonly newPins: Pick<NewPins, 'youngUntil'>
+  readonly onceStored: Pick<OnceStored, 'has'>
   readonly editedPins: Pick<EditedPins, 'rechecked'>
   /** When the reports were requested, in monotonic milliseconds. */
   readonly askedAt: number
@@ -38,12 +40,16 @@ export interface Tally {
   readonly listed: ReplicaHealth & Readonly<Record<Condition, number>>
   /** The under-replicated pins, including those in progress. */
   readonly cids: CidSet
+  /** The pins that are not stored, and are not known to have been. It is cut off beyond `LISTED_MAX`. */
+  readonly neverStored: ReadonlySet<CidText>
   /** The new pins that are still waiting for replicas. */
   readonly waiting: ReadonlySet<CidText>
   /** The edited pins whose replicas are being rechecked. */
   readonly rechecking: ReadonlySet<CidText>
   /** The members whose replicas were counted. */
   readonly confirming: readonly PeerId[]
+  /** The peers that were down, or without their IPFS node. */
+  readonly absent: readonly PeerId[]
   readonly example: Partial<Record<Condition, CidText>>
   /** The number of pins that the reconciler should check. */
   readonly exceptions: number
@@ -52,6 +58,11 @@ export interface Tally {
   /** When the next of the new pins stops being young, or a recheck has taken too long, in monotonic milliseconds. */
   readonly expiresAt: number
 }
+
+export type Counted = Pick<Tally, 'confirming' | 'absent'>
+
+const withoutZeros = (counts: Pick<ReplicaHealth, 'unchecked' | 'inProgress'>): typeof counts =>
+  Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0))
 
 const withUnfetched = (counts: typeof NONE, unfetched: number): Tally['counts'] =>
   unfetched === 0 ? counts : { ...counts, unfetched }
@@ -80,12 +91,26 @@ export function conditionsOf(observed: ObservedPin, domains: FailureDomains): re
   return conditions
 }
 
+function addNeverStored({ onceStored }: TallyDeps, chunk: readonly ObservedPin[], cids: Set<CidText>): void {
+  if (cids.size > LISTED_MAX) return
+  for (const observed of chunk)
+    if (!onceStored.has(observed.pin) && !observedReplication(observed).isStored) cids.add(observed.pin.cid)
+}
+
+/** A pin is not unavailable before the members have looked for it. */
+function withoutUnchecked(survey: Survey, observed: ObservedPin, faults: readonly Condition[]) {
+  const isUnchecked = faults.includes('unavailable') && survey.isBeingChecked(observed)
+  return { faults: isUnchecked ? faults.filter((fault) => fault !== 'unavailable') : faults, isUnchecked }
+}
+
 /** Finds the fewest replicas of any pin (docs/internals/replication.md#the-fewest-replicas). */
 class Weakest {
   readonly #survey: Survey
   #fewest = Number.POSITIVE_INFINITY
   /** The new pins that are waiting for their first replica. */
   #copying = 0
+  /** Whether a pin without a confirmed replica may turn out to have some. */
+  #isUnknown = false
 
   constructor(survey: Survey) {
     this.#survey = survey
@@ -97,12 +122,13 @@ class Weakest {
     // Once the cluster holds a pin, it may be the only source, and replicas that are on their way die with it.
     const replicas = confirmed > 0 ? confirmed : this.#survey.reliableReplicasOf(expected)
     if (replicas > confirmed) this.#copying++
-    this.#fewest = Math.min(this.#fewest, replicas)
+    if (replicas === 0 && this.#survey.isBeingChecked(observed)) this.#isUnknown = true
+    else this.#fewest = Math.min(this.#fewest, replicas)
   }
 
   async result(): Promise<Pick<ReplicaHealth, 'fewestReplicas' | 'copying'>> {
     const fewestReplicas = Math.min(this.#fewest, await this.#survey.fewestAllocated())
-    if (!Number.isFinite(fewestReplicas)) return {}
+    if (!Number.isFinite(fewestReplicas) || (this.#isUnknown && this.#fewest > 0)) return {}
     return { fewestReplicas, ...(this.#copying > 0 && { copying: this.#copying }) }
   }
 }
@@ -125,6 +151,7 @@ export async function tallyOf(deps: TallyDeps, survey: Survey, last?: Tally): Pr
     waiting,
     rechecking,
     confirming,
+    absent: survey.absent,
     example,
     exceptions: 0,
     fingerprint,
@@ -147,15 +174,20 @@ export async function tallyOf(deps: TallyDeps, survey: Survey, last?: Tally): Pr
     if (isWaiting) waiting.add(cid)
     return { observed, expected, faults }
   }
+  let unchecked = 0
+  const neverStored = new Set<CidText>()
   const weakest = new Weakest(survey)
   for await (const chunk of survey.exceptions()) {
     tally.exceptions += chunk.length
+    addNeverStored(deps, chunk, neverStored)
     const unavailable: Record<keyof typeof unfetched, ObservedPin[]> = { faulty: [], inProgress: [] }
     for (const observed of chunk) {
       const conditions = judge(observed)
       for (const condition of conditions) listed[condition]++
       if (conditions.includes('underReplicated')) cids.add(observed.pin.cid)
-      const { faults, ...outlook } = outlookOf(observed, conditions)
+      const outlook = outlookOf(observed, conditions)
+      const { faults, isUnchecked } = withoutUnchecked(survey, observed, outlook.faults)
+      unchecked += Number(isUnchecked)
       weakest.add(outlook.observed, outlook.expected)
       for (const fault of faults) if (counts[fault]++ === 0) example[fault] = observed.pin.cid
       if (faults.includes('unavailable')) unavailable.faulty.push(observed)
@@ -167,9 +199,10 @@ export async function tallyOf(deps: TallyDeps, survey: Survey, last?: Tally): Pr
   const inProgress = listed.underReplicated - counts.underReplicated
   return {
     ...tally,
+    neverStored,
     counts: {
       ...withUnfetched(counts, unfetched.faulty),
-      ...(inProgress > 0 && { inProgress }),
+      ...withoutZeros({ unchecked, inProgress }),
       ...(await weakest.result()),
     },
     listed: withUnfetched(listed, unfetched.faulty + unfetched.inProgress),

@@ -97,7 +97,7 @@ describe('a new pin', () => {
     await world.first.cluster.pin(pinOf(a, { name: 'an edit does not make it younger' }))
     expect(await issues()).toEqual([])
     await world.clock.advance(5_000)
-    expect(await issues()).toEqual([UNAVAILABLE])
+    expect(await issues()).toEqual([SCARCE])
   })
 
   it('is a fault whenever it stalls, and none while it is fetched, however long that takes', async () => {
@@ -146,11 +146,12 @@ it.each([
   ['at once', 0],
 ])('a young pin that is lost %s stays a fault while other peers try to fetch it', async (_, ms) => {
   world = await World.start(3, { repinGraceMs: 30_000 })
-  for (const index of [0, 1]) silence(index)
+  for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(a)
   await world.first.cluster.pin(on(PEERS[2]))
   await world.clock.advance(ms)
   world.crash(2)
   await world.clock.advance(120_000)
   expect(world.first.state.pins.get(a)?.allocations).toHaveLength(2)
+  await download(4_000)
   expect(await issues()).toEqual([UNAVAILABLE])
 })

@@ -6,6 +6,7 @@ export const replicaCount = s.named('ReplicaCount', () =>
   s.object<ReplicaCount>({
     confirmed: s.doc(s.count, 'reachable members whose IPFS node holds the pin'),
     required: s.doc(s.count, 'as in Replication, but without the replicas on peers that are offline for maintenance'),
+    isUnchecked: s.optional(s.boolean, 'true if no replica is confirmed, but a running peer has yet to check its own'),
   }),
 )
 
@@ -21,6 +22,7 @@ export const replication = s.named('Replication', () =>
       s.boolean,
       'whether the pin is known to have its minimum of replicas, which for factor -1 is two unless there is only one peer; those on unreachable peers count if they were confirmed before',
     ),
+    wasStored: s.optional(s.boolean, 'true if the pin is not stored, but has been, and a copy is left'),
     unreachable: s.doc(s.list(s.string), 'names of the peers that should hold the pin, and were skipped'),
     fault: s.optional(s.string, 'why the pin cannot get its required replicas until a peer recovers or is replaced'),
   }),
@@ -33,6 +35,10 @@ const replicaCounts = () => ({
   ),
   unavailable: s.doc(s.count, 'pins without any confirmed replica'),
   unfetched: s.optional(s.count, 'unavailable pins whose content has yet to come from the IPFS network'),
+  unchecked: s.optional(
+    s.count,
+    'under-replicated pins that `unavailable` leaves out, because a running peer has yet to check whether it holds them. `GET /health/replicas` has it in `faults`',
+  ),
   inProgress: s.optional(s.count, 'new pins that the other counts leave out, because their replicas are on their way'),
   fewestReplicas: s.optional(
     s.count,

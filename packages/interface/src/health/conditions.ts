@@ -163,7 +163,8 @@ const TABLE = {
     // The time to reboot the only peer that has a pin.
     delayMinutes: 15,
     alert: 'pins_unavailable',
-    meaning: 'Some pins have no confirmed replica. New pins that make progress do not count.',
+    meaning:
+      'Some pins have no confirmed replica. New pins that make progress do not count, nor do pins that a running peer has yet to check.',
     fix: 'No reachable peer holds the pins that `ipfs-cluster-ctl status --unavailable` lists. Start a peer that had them, or see why they stall: `ipfs-cluster-ctl pin explain CID`.',
     test(facts) {
       const { replicas, peers } = facts
@@ -171,7 +172,7 @@ const TABLE = {
       const areAllUp = peers.every(({ error, ipfsError }) => error + ipfsError === '') && peersDown(facts)?.length === 0
       const fix =
         'All peers are up, but none has an intact replica of the pins that `ipfs-cluster-ctl status --unavailable` lists. `ipfs-cluster-ctl pin explain CID` says why. If the content is lost, add it again.'
-      return areAllUp ? found?.map((each) => ({ ...each, fix })) : found
+      return areAllUp && !facts.hasUncountedPeers ? found?.map((each) => ({ ...each, fix })) : found
     },
   },
   ClusterPinsScarce: {
@@ -184,9 +185,12 @@ const TABLE = {
     fix: 'The cluster repairs the pins that `ipfs-cluster-ctl status --under-replicated` lists. If this persists, start the missing peers, or add peers or space. With `disable_repinning`, run `ipfs-cluster-ctl recover`.',
     test({ replicas }) {
       if (replicas === undefined) return undefined
-      const { underReplicated, unavailable, unfetched } = replicas
+      const { underReplicated, unavailable, unfetched, unchecked = 0 } = replicas
       // The count includes the unavailable pins, which have their own condition unless they were never fetched.
-      if (underReplicated > unavailable) return pinsThatAre('under-replicated', underReplicated)
+      if (underReplicated > unavailable + unchecked) return pinsThatAre('under-replicated', underReplicated)
+      const wait =
+        'Wait until the peers have started and worked off their queues. If this persists, `ipfs-cluster-ctl pin explain CID` says why.'
+      if (unchecked > 0) return pinsThatAre('not checked yet', unchecked)?.map((each) => ({ ...each, fix: wait }))
       const fix =
         '`ipfs-cluster-ctl status --unavailable` lists the pins, and `ipfs-cluster-ctl pin explain CID` says why one stalls.'
       return pinsThatAre('not fetched yet', unfetched ?? 0)?.map((each) => ({ ...each, fix }))

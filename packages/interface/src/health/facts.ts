@@ -40,6 +40,8 @@ export interface PeerHealthFacts extends PeerOverview {
 /** What the conditions test. */
 export interface HealthFacts {
   readonly replicas?: ClusterOverview['replicas']
+  /** Whether `replicas` lacks those of a peer that was absent, although `peers` may not show that. */
+  readonly hasUncountedPeers?: boolean
   readonly peers: readonly PeerHealthFacts[]
   /** Says which new pins would get no allocation, and why. */
   readonly allocationError?: string | undefined

@@ -33,7 +33,7 @@ function serviceStatusOf(info: GlobalPinInfo): RequestStatus | undefined {
   for (const { status } of info.peerMap.values()) bits |= status
   if (bits & TrackerStatus.sharded || (info.replication === undefined && !(bits & ALLOCATED))) return undefined
   const { replication } = info
-  if (replication?.isStored) return 'pinned'
+  if (replication?.isStored || replication?.wasStored) return 'pinned'
   // A single copy of a pin for all peers stays, and the others follow once their peers can take them.
   if (replication !== undefined) return isEverywhere(info) && replication.confirmed > 0 ? 'pinning' : replication.status
   // Without a verdict the factor is unknown, so one replica may be too few.

@@ -1,4 +1,5 @@
 import { LastConfirmed } from '../../holdings/last-confirmed.ts'
+import { OnceStored } from '../../holdings/once-stored.ts'
 import { OwnHoldings } from '../../holdings/own-holdings.ts'
 import { Holdings } from '../../holdings/service.ts'
 import { hasContentToHandOver } from '../../holds/index.ts'
@@ -60,6 +61,7 @@ export function wireReplication(inputs: ReplicationInputs): ReplicationParts {
     allocator,
     reports,
     lastConfirmed: new LastConfirmed({ files: inputs.ports.files, logger }),
+    onceStored: new OnceStored({ files: inputs.ports.files, clock, logger }),
     own: ownHoldings,
     remote,
     isConnected,
@@ -70,6 +72,7 @@ export function wireReplication(inputs: ReplicationInputs): ReplicationParts {
   const connectivity = new Connectivity({ self, settings, peerSet, consensus, monitor, holdings, host, clock })
   history.onEntersOrLeaves((cid, pin) => holdings.lastSeen.changed(cid, pin))
   history.onPin((pin, before) => holdings.lastConfirmed.written(pin, before))
+  history.onPin((pin, before) => holdings.onceStored.written(pin, before))
   return {
     allocator,
     ownHoldings,

@@ -56,6 +56,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     storage.verified,
     storage.checker,
     replication.holdings.lastConfirmed,
+    replication.holdings.onceStored,
   ]
   for (const part of stored) await part.load()
   const services = wireServices({ ports, common, capacity, membership, storage, replication })
@@ -76,6 +77,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
       storage.checker,
       storage.verified,
       replication.holdings.lastConfirmed,
+      replication.holdings.onceStored,
       services.reclaimer,
       capacity.capacity,
       membership.monitor,
