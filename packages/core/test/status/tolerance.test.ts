@@ -71,17 +71,17 @@ describe('the fewest replicas', () => {
     expect(failureToleranceOf(await overview())?.content).toBe(2)
   })
 
-  it('do not fall for a new pin without any replica, unless it takes too long', async () => {
+  it('do not fall for a new pin without any replica, and are unknown if it takes too long', async () => {
     world = await World.start(3)
     await pin(a)
     for (const index of [0, 1, 2]) silence(index)
     await pin(b, {}, 2_000)
     expect(await counted()).toMatchObject({ fewestReplicas: 3, copying: 1 })
     await world.clock.advance(300_000)
-    expect(await fewest()).toBe(0)
+    expect([await fewest(), (await counted())?.unchecked]).toEqual([undefined, 1])
   })
 
-  it('do not fall while an edited pin is checked again, unless that takes too long', async () => {
+  it('do not fall while an edited pin is checked again, and are unknown if that takes too long', async () => {
     world = await World.start(3)
     await pin(a, on(B, C))
     await pin(a, { ...on(B, C), name: 'checked at once' }, 100)
@@ -95,7 +95,7 @@ describe('the fewest replicas', () => {
       })
     }
     await world.clock.advance(RECHECK_MS / 2)
-    expect(await counted()).toMatchObject({ fewestReplicas: 0, unavailable: 1 })
+    expect([await fewest(), (await counted())?.unchecked]).toEqual([undefined, 1])
   })
 
   it('do not rise when a pin that lacks a replica is edited', async () => {
