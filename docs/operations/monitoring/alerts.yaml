@@ -159,7 +159,7 @@ groups:
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.job }}: Some pins have no confirmed replica. New pins that make progress do not count."
+          summary: "{{ $labels.job }}: Some pins have no confirmed replica. New pins that make progress do not count, nor do pins that a running peer has yet to check."
           description: "No reachable peer holds the pins that `ipfs-cluster-ctl status --unavailable` lists. Start a peer that had them, or see why they stall: `ipfs-cluster-ctl pin explain CID`."
           runbook_url: docs/operations/runbook.md#clusterpinsunavailable
       - alert: ClusterPinsScarce
