@@ -6,6 +6,7 @@ import type {
   AddedOutput,
   AddOptions,
   AddSource,
+  CidText,
   DagLink,
   Operations,
   PeerId,
@@ -73,6 +74,8 @@ export interface Content extends Pick<Operations, 'missingBlocks' | 'fileAt' | '
   readonly add: Upload<AddSource>
   readonly addCar: Upload<Uint8Array>
   readonly addBlocks: Upload<UploadPart>
+  /** Has the collections of all peers spare a DAG, as they do while it is downloaded. */
+  hold(root: CidText): Disposable
   /** Adds the concatenation of files that the cluster has stored with CID version 1 and the default options. */
   addJoined(files: readonly DagLink[], addOptions: AddOptions, options: UploadOptions): AsyncIterable<AddedOutput>
 }

@@ -1,6 +1,6 @@
 /** The rules for buckets, objects, multipart uploads and parts (README.md#entries). */
 
-import type { CidText, ObjectName } from '@cluster/interface'
+import type { CidText, ObjectName, WriteCondition } from '@cluster/interface'
 import type { CommandOf, Outcome, Refusal } from './commands.ts'
 import { replacedBy } from './displaced.ts'
 import { checkQuota } from './quota.ts'
@@ -135,9 +135,12 @@ export function writeRefusal(
   if (etag === undefined) return ifMatch && { code: 'OBJECT_NOT_FOUND', data }
   // The scope comes first, or else a key that can only add could test its guesses of an object's content.
   if (!mayOverwrite && !ifNoneMatch?.includes('*')) return { code: 'SCOPE_MISSING', data: { scope: 'unpin' } }
-  const isMet = (!ifMatch || matches(ifMatch, etag)) && !(ifNoneMatch && matches(ifNoneMatch, etag))
-  return isMet ? undefined : { code: 'CONDITION_FAILED', data }
+  return meetsCondition({ ifMatch, ifNoneMatch }, etag) ? undefined : { code: 'CONDITION_FAILED', data }
 }
+
+/** Whether a write may replace an object with this ETag. */
+export const meetsCondition = ({ ifMatch, ifNoneMatch }: WriteCondition, etag: string): boolean =>
+  (!ifMatch || matches(ifMatch, etag)) && !(ifNoneMatch && matches(ifNoneMatch, etag))
 
 const matches = (etags: readonly string[], etag: string): boolean => etags.includes('*') || etags.includes(etag)
 

@@ -28,7 +28,7 @@ export {
   versionOf,
 } from './commands.ts'
 export { outdatedByNext, outdatedByUpload, replacedBy, versionsOf } from './displaced.ts'
-export { entryOwners, writeRefusal } from './entry-commands.ts'
+export { entryOwners, meetsCondition, writeRefusal } from './entry-commands.ts'
 export { subjectOfKey } from './keys.ts'
 export { listBuckets, listObjects, listParts, listUploads } from './listings.ts'
 export { ifSameVersions, ifUnchanged, preconditionOf } from './preconditions.ts'

@@ -138,14 +138,22 @@ export interface BucketApi {
   objects(bucket: string, query: KeyQuery, options?: AbortOptions): Promise<KeyPage<ListedObject>>
   /** Throws OBJECT_NOT_FOUND. */
   object(name: ObjectName, options?: AbortOptions): Promise<StoredObject>
-  /** Streams an object that this API has returned. The chunks belong to the caller, like those of `fileAt`. */
+  /**
+   * Streams an object that this API has returned, even if it is overwritten or deleted meanwhile. The chunks belong to the
+   * caller, like those of `fileAt`.
+   */
   read(object: StoredObject, range: ByteRange | undefined, options?: AbortOptions): AsyncIterable<Uint8Array>
+  /** Keeps an object readable until the result is disposed of, for a caller that does not begin to read it at once. */
+  hold(object: StoredObject): Disposable
   put(
     name: ObjectName,
     body: Body,
     options?: { readonly headers?: ObjectHeaders } & WriteCondition & ChangeOptions,
   ): Promise<StoredObject>
-  /** Moves no content. Throws OBJECT_NOT_FOUND if the cluster no longer holds `source`. */
+  /**
+   * Copies the version `source`, and moves no content while its key still has it. A copy onto itself reverts no later
+   * write, and counts as done before that. Throws CONTENT_UNAVAILABLE if `source` was collected before the call.
+   */
   copy(
     source: StoredObject,
     name: ObjectName,

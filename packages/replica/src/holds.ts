@@ -17,6 +17,7 @@ export type HoldReason =
   | 'whole-shard'
   | 'upload'
   | 'interrupted-upload'
+  | 'download'
   | 'grace-period'
   | 'unknown-age'
 

@@ -64,6 +64,7 @@ function fakeBuckets() {
     async *read({ key }, range) {
       yield objects.get(key)?.bytes.subarray(range?.start, range?.end) ?? new Uint8Array()
     },
+    hold: () => new DisposableStack(),
     objects: async () => ({ items: [...objects.values()], prefixes: [] }),
     async delete(_bucket, keys) {
       for (const { key } of keys) objects.delete(key)

@@ -11,10 +11,11 @@ import { type AbortOptions, type BucketApi, ClusterError, type KeyQuery, PAGE_MA
 import { errorOf } from '../store.ts'
 import type { AccountRequests } from '../view/requests.ts'
 import type { RunningBytes } from '../view/upload-limit.ts'
-import { storeBody, storeJoined } from './content.ts'
-import { Entries, type Stored } from './entries.ts'
+import { readContent, storeBody } from './content.ts'
+import { copyObject } from './copy.ts'
+import { Entries } from './entries.ts'
 import { checkBucketName, checkHeaders, checkNumber, keyFault } from './limits.ts'
-import { abortUpload, beginUpload, completeUpload, dagOf } from './multipart.ts'
+import { abortUpload, beginUpload, completeUpload } from './multipart.ts'
 import { assertPresent } from './presence.ts'
 import { publicObject, publicPart, publicUpload } from './shapes.ts'
 
@@ -82,7 +83,7 @@ async function beginListing(entries: Entries, bucket: string, { limit = PAGE_MAX
   entries.bucket(bucket)
 }
 
-function objectReads(entries: Entries): Pick<BucketApi, 'objects' | 'object' | 'read'> {
+function objectReads(entries: Entries): Pick<BucketApi, 'objects' | 'object' | 'read' | 'hold'> {
   const { requests, deps, account } = entries
   return {
     async objects(bucket, query, options = {}) {
@@ -99,13 +100,14 @@ function objectReads(entries: Entries): Pick<BucketApi, 'objects' | 'object' | '
     },
     async *read({ cid }, range, options = {}) {
       requests.need('read')
-      yield* (await deps.content.fileAt(`/ipfs/${cid}`, options)).read(range)
+      yield* readContent(deps, cid, range, options)
     },
+    hold: ({ cid }) => deps.content.hold(cid),
   }
 }
 
 function objectWrites(entries: Entries, running: RunningBytes): Pick<BucketApi, 'put' | 'copy' | 'delete'> {
-  const { requests, account } = entries
+  const { requests, deps, account } = entries
   return {
     async put({ bucket, key }, body, { headers = {}, ifMatch, ifNoneMatch, ...options } = {}) {
       await requests.begin(['add'], options)
@@ -128,21 +130,16 @@ function objectWrites(entries: Entries, running: RunningBytes): Pick<BucketApi, 
     },
     async copy(source, { bucket, key }, given = {}) {
       const { headers = source.headers, checksum = source.checksum, ifMatch, ifNoneMatch, ...options } = given
+      using _ = deps.content.hold(source.cid)
       await requests.begin(['read', 'add'], options)
       checkHeaders(headers)
-      const from = { bucket: source.bucket, key: source.key }
-      const condition = { ...entries.conditionOf({ ifMatch, ifNoneMatch }), source: from }
-      const content = await entries.precheck(() => {
-        entries.assertWritable({ bucket, key }, condition)
-        const stored = entries.object(from)
-        if (stored?.cid !== source.cid) throw new ClusterError('OBJECT_NOT_FOUND', from)
-        return dagOf(stored)
-      }, options)
-      const { size, etag, parts } = source
-      const entry = { kind: 'object', bucket, key, size, etag, checksum, headers, parts } as const
-      const commit = (stored: Stored) =>
-        entries.commit(stored, { ...entry, modifiedAt: entries.now() }, condition, options)
-      return publicObject(await storeJoined(entries, [content], commit, options))
+      const condition = entries.conditionOf({ ifMatch, ifNoneMatch })
+      return await copyObject(
+        entries,
+        running,
+        { source, target: { bucket, key, headers, checksum }, condition },
+        options,
+      )
     },
     async delete(bucket, keys, options = {}) {
       await requests.begin(['unpin'], options)

@@ -2,18 +2,22 @@
 
 import { replacedBy, type StoredRequest } from '@cluster/accounts'
 import {
+  type AbortOptions,
   type AddedOutput,
   type AddOptions,
   type AddSource,
   addOptionsOf,
   type Body,
+  type ByteRange,
   type ChangeOptions,
+  type CidText,
   ClusterError,
   type DagLink,
   type Digests,
   type PeerId,
   pinOf,
 } from '@cluster/interface'
+import type { AccountDeps } from '../deps.ts'
 import { checkedPin, withoutPeers } from '../plan.ts'
 import type { UploadOptions, UploadOwner } from '../upload-owner.ts'
 import { type Meter, openMeter, type RunningBytes } from '../view/upload-limit.ts'
@@ -34,6 +38,15 @@ interface BodyWrite<T> {
   occupant(): StoredRequest | undefined
   readonly preferred?: readonly PeerId[] | undefined
   commit(stored: Stored, received: Received): Promise<T>
+}
+
+export async function* readContent(
+  { content }: AccountDeps,
+  cid: CidText,
+  range: ByteRange | undefined,
+  options: AbortOptions,
+): AsyncIterable<Uint8Array> {
+  yield* (await content.fileAt(`/ipfs/${cid}`, options)).read(range)
 }
 
 /** Stores a client's bytes, and resolves with the result of `commit` once they have their copies. */

@@ -12,6 +12,7 @@ import {
 import {
   type AbortOptions,
   type ByteRange,
+  type CidText,
   type Clock,
   ClusterError,
   type ContentDag,
@@ -28,9 +29,11 @@ import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { BlockReader, Pulling } from '@cluster/replica'
 import { type Demand, Priority } from '@cluster/runtime/read-budget'
 import type { CID } from 'multiformats/cid'
+import type { Downloads } from '../holds/index.ts'
 
 export interface FilesDeps {
   readonly reader: Pick<BlockReader, 'open' | 'budget'>
+  readonly downloads: Pick<Downloads, 'hold' | 'during'>
   /** Not behind the read gate: a pin only tells whom to ask first, and downloads need no quorum. */
   readonly pinset: Pick<StateReader, 'get'>
   readonly ipfs: Pick<IpfsPort, 'resolve'>
@@ -57,18 +60,14 @@ function asIpfsFailure(cause: unknown): never {
 
 export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions = {}): Promise<ContentDag> {
   try {
-    const { name, blocks, readTarget, readBlock } = await open(deps, path, options)
+    const start = await startOf(deps, path, options)
+    using _ = deps.downloads.hold(start.root)
+    const { name, blocks, readTarget, readBlock } = await open(deps, start, options)
     const root = await readTarget()
-    const stream = (write: (get: GetBlock) => AsyncIterable<Uint8Array>, isSkippable = false) =>
-      withPathInErrors(
-        path,
-        download(
-          deps,
-          { read: (cid, demand) => readBlock(cid, demand, isSkippable), pull: readBlock.pull },
-          write,
-          options,
-        ),
-      )
+    const stream = (write: (get: GetBlock) => AsyncIterable<Uint8Array>, isSkippable = false) => {
+      const source: Source = { read: (cid, demand) => readBlock(cid, demand, isSkippable), pull: readBlock.pull }
+      return withPathInErrors(path, deps.downloads.during(start.root, download(deps, source, write, options), options))
+    }
     const read = (range?: ByteRange) => stream((get) => fileContent(get, root, range))
     const names = { name, cid: root.cid.toString() }
     const isFile = root.type === 'file' || root.type === 'symlink'
@@ -114,11 +113,21 @@ async function* download(
   }
 }
 
-/** Resolves a path. `blocks` are those on the way. */
-async function open({ reader, pinset, ipfs }: FilesDeps, path: string, options: AbortOptions) {
+/** A path without an IPNS name, and the CID that it begins with. */
+interface Start {
+  readonly path: string
+  readonly immutable: string
+  readonly root: CidText
+}
+
+async function startOf({ ipfs }: FilesDeps, path: string, options: AbortOptions): Promise<Start> {
   const immutable = path.split('/')[1] === 'ipns' ? `/ipfs/${await ipfs.resolve(path, options)}` : path
-  const root = parseCid(immutable.split('/').slice(2).find(Boolean) ?? '')
-  const readBlock = reader.open('network', await pinset.get(root.toString()))
+  return { path, immutable, root: parseCid(immutable.split('/').slice(2).find(Boolean) ?? '').toString() }
+}
+
+/** Resolves a path. `blocks` are those on the way. */
+async function open({ reader, pinset }: FilesDeps, { path, immutable, root }: Start, options: AbortOptions) {
+  const readBlock = reader.open('network', await pinset.get(root))
   const get: GetBlock = (cid) => readBlock(cid, { signal: options.signal, priority: Priority.small })
   const { cid, name, blocks, isInside } = await resolvePath(get, immutable, options)
   if (isInside) throw new ClusterError('PATH_NOT_FOUND', { path })
@@ -135,7 +144,9 @@ async function* list(
   { base, ...options }: FolderOptions & AbortOptions,
 ): AsyncIterable<readonly ContentEntry[]> {
   const treeAt = async (at: string) => {
-    const { readBlock, ...found } = await open(deps, at, options).catch(asIpfsFailure)
+    const { readBlock, ...found } = await startOf(deps, at, options)
+      .then((start) => open(deps, start, options))
+      .catch(asIpfsFailure)
     return { ...found, get: (cid: CID) => readBlock(cid, { signal: options.signal }, options.skipsUnreadable) }
   }
   yield* listingOf(await treeAt(path), { ...options, base: base === undefined ? undefined : await treeAt(base) })

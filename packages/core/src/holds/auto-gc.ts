@@ -75,7 +75,7 @@ export class AutoGc implements HoldSource {
     return this.#deps.history.gracePeriods.get(cid)?.index
   }
 
-  /** Call this when a failed upload has left blocks. Nothing spares them. */
+  /** Call this for blocks that no grace period stands for, such as those of a failed upload. Nothing spares them. */
   addLeftovers(): void {
     this.#schedule(Math.round(this.#deps.clock.now()) + this.#deps.gracePeriodMs)
   }

@@ -130,6 +130,7 @@ async function planCollection(
     paused = await pauseAndPin()
   }
   await plan.keep(collection.list('synced', paused.listing), options)
+  if (!ipfs.canAutoCollect()) await plan.keep(collection.list('marked', paused.listing), options)
   if (holds.isExclusive) await uploads.holdWrites(options)
   for await (const chunk of collection.list('quiet', paused.listing))
     for (const { root } of chunk) plan.leased.push(root)
@@ -158,7 +159,7 @@ async function* sweep(
     ...options,
     isForced: kind === 'forced',
     recover: recovery(deps),
-    spare: collection.reads('marked') ? spare : undefined,
+    spare: ipfs.canAutoCollect() && collection.reads('marked') ? spare : undefined,
     takeNeeded: takeAdded && (() => takeAdded().map(({ root, depth }) => ({ cid: root, maxDepth: depth }))),
     // The holds outlast the collection by themselves, so the nodes that stand for them end with it.
     onHold: (nodes, ended) =>
@@ -178,7 +179,7 @@ async function* sweep(
       return yield* ipfs.repoGc({ ...gcOptions, keep: leased })
     }
     const why =
-      'IPFS needs a few kB to protect the blocks of pins without a confirmed replica (`status --unavailable`), and its disk has none. Free them, or unpin those; `ipfs gc --force` deletes their blocks'
+      'IPFS needs a few kB to protect the blocks of running downloads, or of pins without a confirmed replica (`status --unavailable`), and its disk has none. Free them, or unpin those; `ipfs gc --force` deletes their blocks'
     throw new ClusterError('GC_MUST_WAIT', { why }, { cause })
   }
 }

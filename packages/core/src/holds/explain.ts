@@ -46,6 +46,7 @@ const TEXTS: Readonly<Record<HoldReason | 'unpin-pending' | 'collection-pending'
   'lost-pin': ['it is kept for undo or as an orphan, although IPFS has lost its pin', UNWANTED_ORPHAN],
   upload: UPLOAD,
   'interrupted-upload': UPLOAD,
+  download: ['a client is reading or copying it', `wait for that to end, and then run ${GC}`],
   'grace-period': ['automatic collections spare it during its grace period', `wait, or run ${GC}`],
   'unknown-age': [
     'automatic collections wait, since this peer does not know when its blocks were removed',

@@ -2,6 +2,7 @@
 
 export { AutoGc } from './auto-gc.ts'
 export { type CollectDeps, collectBlocks } from './collect.ts'
+export { Downloads, downloadHolds } from './downloads.ts'
 export { type ExplainHoldsDeps, explainHolds } from './explain.ts'
 export { lostPins } from './lost-pins.ts'
 export { type PinHoldsDeps, pinHolds } from './pin-holds.ts'

@@ -13,7 +13,10 @@ export type Stage =
   | 'synced'
   /** Once it has held back the writes of uploads. These holds are of single blocks. */
   | 'quiet'
-  /** Once IPFS has read its pins, so that a root which is unpinned meanwhile has its hold by then. */
+  /**
+   * Once IPFS has read its pins, so that a root which is unpinned meanwhile has its hold by then. For a node that cannot
+   * ask at that point, like `synced`.
+   */
   | 'marked'
 
 interface Rule {
@@ -37,6 +40,7 @@ export const RULES: Readonly<Record<HoldReason, Rule>> = {
   'whole-shard': { stage: 'synced', yieldsTo: [] },
   upload: { stage: 'quiet', yieldsTo: [] },
   'interrupted-upload': { stage: 'quiet', yieldsTo: ['forced', 'full'] },
+  download: { stage: 'marked', yieldsTo: ['forced', 'full'] },
   'grace-period': { stage: 'marked', yieldsTo: ['forced', 'manual'] },
   'unknown-age': { stage: 'marked', yieldsTo: ['forced', 'manual'] },
 }

@@ -85,6 +85,7 @@ export const localPeerOf = (deps: LocalPeerDeps, features: Features): LocalPeer 
     recoverAllLocal: (options) => tracker.recoverAll(options),
     pullBlocks,
     blockGet: async (cid, options) => (await pullBlocks({ cids: [cid], bytesMax: 0 }, options))[0] ?? new Uint8Array(),
+    downloads: async () => deps.downloads.roots(),
     blockOwners: (cid, options) => deps.publishing.ownersOf(cid, options),
     repoGcLocal: collect,
     repoGcForced: (options) => collect({ ...options, isForced: true }),

@@ -7,6 +7,7 @@ import { describe, expect, it } from 'vitest'
 import type { WantedRun } from '../../../peer-kit/src/rpc/pull.ts'
 import { BlockReader } from '../../../replica/src/blocks/read/reader.ts'
 import { dagAt } from '../../src/content/files.ts'
+import { Downloads } from '../../src/holds/downloads.ts'
 import { blocks, bytesOf, file, put } from '../support/dags.ts'
 
 const CHUNK = 256 << 10
@@ -53,7 +54,13 @@ function setUp(then: Holder, other: Holder = far) {
     return { ms, value: await ended }
   }
   const download = async () => {
-    const deps = { reader, clock, pinset: { get: async () => pin }, ipfs: { resolve: async () => root } }
+    const deps = {
+      reader,
+      clock,
+      downloads: new Downloads(clock),
+      pinset: { get: async () => pin },
+      ipfs: { resolve: async () => root },
+    }
     const { ms, value } = await timed(dagAt(deps, `/ipfs/${root}`).then(({ file }) => bytesOf(file?.read())))
     expect(value.equals(Buffer.concat(chunks))).toBe(true)
     return ms

@@ -266,8 +266,6 @@ it('a copy stays on the peers of its source, costs no quota, and outlives the so
   for (const node of nodes) node.collect()
   expect([holdersOf(source.cid), (await usage()).bytes]).toEqual([holders, bytes])
   expect((await get('b')).equals(content)).toBe(true)
-  await run(via(0).delete(BUCKET, [copy]))
-  await expect(run(via(1).copy(source, named('c')))).rejects.toMatchObject(refused('OBJECT_NOT_FOUND'))
 })
 
 it('a copy brings its content to another peer if a holder is off', async () => {

@@ -277,6 +277,9 @@ class RecordingPeer implements Omit<LocalPeer, keyof PeerAnswers> {
   async purge(operation: string | undefined) {
     return operation === undefined ? 7 : 1
   }
+  async downloads() {
+    return [cidOf(2)]
+  }
   async orphans() {
     return [cidOf(1)]
   }
@@ -557,6 +560,7 @@ describe('peer RPC', () => {
     expect(await remote.hasContent(to, { cid: cidOf(1), maxDepth: 1 })).toBe(true)
     expect(await remote.readReplica(to, { cid: cidOf(1), maxDepth: -1, isWhole: true })).toBe('reading')
     expect(await remote.repoGcForced(to)).toEqual(await remote.repoGcLocal(to))
+    expect(await remote.downloads(to)).toEqual([cidOf(2)])
     expect(await remote.orphans(to)).toEqual([cidOf(1)])
     await expect(remote.holdings(to, Array(33).fill(cidOf(1)))).rejects.toThrow()
   })

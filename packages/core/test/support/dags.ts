@@ -4,6 +4,7 @@ import type { CID } from 'multiformats/cid'
 import { BlockReader } from '../../../replica/src/blocks/read/reader.ts'
 import { blocks } from '../../../replica/test/support/dags.ts'
 import { dagAt } from '../../src/content/files.ts'
+import { Downloads } from '../../src/holds/downloads.ts'
 
 export * from '../../../replica/test/support/dags.ts'
 
@@ -30,7 +31,7 @@ export function depsOf(clock: Clock, fetchBlock: (cid: string) => Promise<Uint8A
     fetchBlock,
     clock,
   })
-  return { reader, pinset: { get: async () => undefined }, ipfs, clock }
+  return { reader, downloads: new Downloads(clock), pinset: { get: async () => undefined }, ipfs, clock }
 }
 export const deps = depsOf(systemClock, blockGet)
 export const open = (path: CID | string) => dagAt(deps, `/ipfs/${path}`)

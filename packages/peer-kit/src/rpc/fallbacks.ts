@@ -31,6 +31,7 @@ const NOT_SENT_TO_GO = [
   'beginUpload',
   'blockGet',
   'blockOwners',
+  'downloads',
   'hasContent',
   'history',
   'holdings',
@@ -51,7 +52,8 @@ const NOT_SENT_TO_GO = [
 
 /** The reply that stands in for that of a peer without the method. */
 const DEFAULTS = {
-  // Such a peer has no invitations, orphans or history.
+  // Such a peer has no invitations, orphans or history, and holds nothing for its downloads.
+  downloads: [],
   invitations: [],
   revokeInvitation: undefined,
   orphans: [],

@@ -1,4 +1,5 @@
 export { type BlockOwner, type BlockOwners, OWNERS_MAX } from './block-owners.ts'
+export { DOWNLOADS_MAX } from './downloads.ts'
 export { FailureLog } from './failure-log.ts'
 export {
   callOrDefault,

@@ -26,6 +26,7 @@ import {
 } from '@cluster/rpc'
 import * as z from 'zod'
 import { blockOwners } from './block-owners.ts'
+import { DOWNLOADS_MAX } from './downloads.ts'
 import { historyPage, historyRequest } from './history.ts'
 import { HOLDINGS_MAX } from './holdings.ts'
 import { agedMetrics, metricTable, metricWatch } from './metric-table.ts'
@@ -288,6 +289,15 @@ export const peerMethods = defineMethods({
     reply: array(requiredCid(), { maxLength: ORPHANS_MAX }),
     access: 'trusted',
     replyBytesMax: 1 << 20,
+  }),
+  /** Returns the roots of the DAGs that the peer is reading for its clients. Release 2.0.0 lacks this method. */
+  'Cluster.Downloads': unary({
+    ...small,
+    as: 'downloads',
+    arg: empty(),
+    reply: array(requiredCid(), { maxLength: DOWNLOADS_MAX }),
+    access: 'trusted',
+    replyBytesMax: 4 << 20,
   }),
   /** Starts reading the peer's replica of a pin from disk, or tells how that read has ended. */
   'PinTracker.ReadReplica': unary({

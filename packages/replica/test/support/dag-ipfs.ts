@@ -65,8 +65,8 @@ export class DagIpfs {
         }
         fake.pinned.set(cid, IpfsPinStatus.recursive)
       },
-      async *repoGc({ spare } = {}) {
-        store.collect(spare && (await Array.fromAsync(spare())))
+      async *repoGc({ spare, keep } = {}) {
+        store.collect(spare && (await Array.fromAsync(spare())), keep)
         yield* []
       },
     } satisfies Partial<IpfsConnector>)
@@ -87,10 +87,11 @@ export class DagIpfs {
   }
 
   /** Collects garbage as Kubo does on its own, without asking the peer. */
-  collect(spared: readonly string[] = []): void {
+  collect(spared: readonly string[] = [], kept: readonly string[] = []): void {
     const pinned = new Set(
       [...this.fake.pinned.keys(), ...spared].values().flatMap((root) => this.#walk(root).map(keyOf)),
     )
+    for (const cid of kept) pinned.add(keyOf(parseCid(cid)))
     for (const key of this.stored.keys()) if (!pinned.has(key)) this.stored.delete(key)
   }
 

@@ -56,6 +56,7 @@ export const object: Handler = async (call) => {
   const claimed = CHECKSUM_ALGORITHMS.map(headerOf).find((header) => headers.has(header))
   if (claimed !== undefined) throw notImplemented(`the header ${claimed} of CopyObject`)
   const source = await sourceOf(call)
+  using _ = buckets.hold(source)
   if (source.bucket === name.bucket && source.key === name.key && !replaces && algorithm === undefined)
     throw new S3Error(
       'InvalidRequest',
@@ -91,6 +92,7 @@ function rangeOf(text: string | undefined, { size }: StoredObject): ByteRange | 
 export const part: Handler = async (call) => {
   const { upload, number, algorithm } = await partOf(call)
   const source = await sourceOf(call)
+  using _ = call.buckets.hold(source)
   const body = contentOf(call, source, rangeOf(call.headers.get('x-amz-copy-source-range'), source), algorithm)
   call.keepAlive()
   const { etag, modifiedAt, checksum } = await call.buckets.putPart(upload, number, body, call.write)

@@ -3,7 +3,7 @@ import { ReplicaGuard } from '../../holdings/guard.ts'
 import { nearestOf } from '../../holdings/nearest.ts'
 import { Probe } from '../../holdings/probe.ts'
 import { LatestReports } from '../../holdings/report.ts'
-import { HoldRegistry, type PinHoldsDeps, pinHolds, ReplicaRetention } from '../../holds/index.ts'
+import { Downloads, HoldRegistry, type PinHoldsDeps, pinHolds, ReplicaRetention } from '../../holds/index.ts'
 import { trackerBehind } from '../gated-tracker.ts'
 import type { PeerPorts, PeerSettings } from '../peer-adapters.ts'
 import type { CapacityParts } from './capacity.ts'
@@ -20,6 +20,7 @@ export interface StorageInputs {
 
 export interface StorageParts extends ReplicaStorage {
   readonly holds: HoldRegistry
+  readonly downloads: Downloads
   readonly reports: LatestReports
 }
 
@@ -76,7 +77,7 @@ export function wireStorage(inputs: StorageInputs): StorageParts {
   for (const source of pinHolds(deps)) holds.register(source)
   links.onConnected(() => ungatedTracker.restartSearches())
   ungatedTracker.events.on('ipfsBack', () => links.connectNow())
-  return { ...storage, holds, reports }
+  return { ...storage, holds, downloads: new Downloads(clock), reports }
 }
 
 /** A handover counts only the replicas of other peers, so its guard needs no tracker. */

@@ -14,7 +14,7 @@ export function wireAccounts(inputs: ServiceInputs, services: Services): Account
   const { self, version, clock, random, remote, settings, logger, consensus, history } = inputs.common
   const { credentials, peerSet, gate, gatedPinset, policy, steadyClock, workers } = inputs.common
   const { adminStates, monitor, backupGuard } = inputs.membership
-  const { reader, sender, watchedIpfs } = inputs.storage
+  const { reader, downloads, sender, watchedIpfs } = inputs.storage
   return new AccountService({
     self,
     version,
@@ -49,6 +49,7 @@ export function wireAccounts(inputs: ServiceInputs, services: Services): Account
       addBlocks: (...args) => addBlocks(addDeps, ...args),
       addJoined: (...args) => addJoined(addDeps, ...args),
       missingBlocks: (...args) => sender.missingBlocks(...args),
+      hold: (root) => downloads.hold(root),
       fileAt: (...args) => fileAt(filesDeps, ...args),
       dagAt: (...args) => dagAt(filesDeps, ...args),
       entriesAt: (...args) => entriesAt(filesDeps, ...args),

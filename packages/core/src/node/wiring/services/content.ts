@@ -3,7 +3,7 @@ import type { GcDeps } from '../../../content/gc.ts'
 import { type AddDeps, collectUnattended, type FilesDeps } from '../../../content/index.ts'
 import type { RepoStatDeps } from '../../../content/repo-stat.ts'
 import type { VerifyDeps } from '../../../holdings/verify.ts'
-import { lostPins, UnconfirmedPins, wholeShards } from '../../../holds/index.ts'
+import { downloadHolds, lostPins, UnconfirmedPins, wholeShards } from '../../../holds/index.ts'
 import type { ServiceInputs } from './inputs.ts'
 
 export interface ContentParts {
@@ -27,7 +27,7 @@ export function wireContent(
   const { peerSet, pinset, gatedPinset, policy, failureLog } = inputs.common
   const { capacity } = inputs.capacity
   const { adminStates, identity, monitor, peerNames } = inputs.membership
-  const { reader, sender, gatedTracker, checker, watchedIpfs } = inputs.storage
+  const { reader, downloads, sender, gatedTracker, checker, watchedIpfs } = inputs.storage
   const { holdings } = inputs.replication
   return {
     addDeps: {
@@ -50,7 +50,7 @@ export function wireContent(
       clock,
       logger,
     },
-    filesDeps: { pinset, ipfs: watchedIpfs, reader, clock, freesChunks: inputs.ports.freesChunks },
+    filesDeps: { pinset, ipfs: watchedIpfs, reader, downloads, clock, freesChunks: inputs.ports.freesChunks },
     verifyDeps: {
       self,
       consensus,
@@ -76,7 +76,7 @@ export function wireCollection(inputs: ServiceInputs, pins: GcDeps['pins']): Col
   const { ports } = inputs
   const { self, clock, remote, logger, consensus, history, peerSet, gatedPinset, policy, needs } = inputs.common
   const { autoGc, capacity, removal } = inputs.capacity
-  const { identity, peerNames } = inputs.membership
+  const { identity, monitor, peerNames } = inputs.membership
   const { holds, ledger, blockStore, reader, gatedTracker, adoption, checker, watchedIpfs } = inputs.storage
   const { holdings } = inputs.replication
   const sourceDeps = { self, state: gatedPinset, ipfs: watchedIpfs, ledger, checker, needs, holdings, history }
@@ -84,6 +84,9 @@ export function wireCollection(inputs: ServiceInputs, pins: GcDeps['pins']): Col
   if (policy.confirmsBeforeDeleting) holds.register(unconfirmed)
   holds.register(lostPins({ ...sourceDeps, orphans: adoption }))
   holds.register(wholeShards(sourceDeps))
+  const { others, isConnected } = inputs.common
+  const members = { self, peerSet, monitor, others, isConnected, policy, remote }
+  holds.register(downloadHolds({ ...members, downloads: inputs.storage.downloads, ipfs: watchedIpfs, autoGc, clock }))
   if (autoGc !== undefined) holds.register(autoGc)
   const gcDeps: GcDeps = {
     self,

@@ -1,0 +1,2 @@
+/** A peer reports the roots of at most this many downloads. */
+export const DOWNLOADS_MAX = 10_000
