@@ -1,4 +1,6 @@
-import { chownSync, mkdirSync, writeFileSync } from 'node:fs'
+import { chownSync, mkdirSync, utimesSync, writeFileSync } from 'node:fs'
+import fs from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { ipfsHttpConfig } from '@cluster/ipfs-connector'
 import { FakeKubo, MemoryLogger, needs } from '@cluster/testkit'
@@ -10,6 +12,12 @@ import { temporaryFolder } from './folder.ts'
 
 const FLUSHES = [expect.stringMatching(/^PASS .*the peer flushes the disk of/)]
 const UNREACHABLE = [expect.stringMatching(/^FAIL .*cannot reach its disk.*Fix: .*"sync": true.*blocks_disk/)]
+const RESTART = [expect.stringMatching(/^FAIL .*changed since it started.*Fix: restart Kubo/)]
+
+const configWith = (sync: boolean) => ({
+  Identity: { PeerID: 'id' },
+  Datastore: { Spec: { type: 'flatfs', path: 'blocks', sync } },
+})
 
 async function setUp() {
   const kubo = await FakeKubo.start()
@@ -19,7 +27,7 @@ async function setUp() {
     vi.unstubAllEnvs()
     await kubo[Symbol.asyncDispose]()
   })
-  kubo.config = { Identity: { PeerID: 'id' }, Datastore: { Spec: { type: 'flatfs', path: 'blocks', sync: false } } }
+  kubo.config = configWith(false)
   const mountRepository = () => {
     mkdirSync(join(home, '.ipfs/blocks/AB'), { recursive: true })
     writeFileSync(join(home, '.ipfs/config'), JSON.stringify(kubo.config))
@@ -37,6 +45,37 @@ it('fails a Kubo that does not sync its blocks, unless the peer can flush its di
   expect([await doctor(), await doctor({ blocks_disk: home })]).toEqual([UNREACHABLE, FLUSHES])
   mountRepository()
   expect(await doctor()).toEqual(FLUSHES)
+})
+
+it('fails a Kubo on FUSE until it has been restarted with sync', async () => {
+  const { kubo, home, mountRepository, doctor } = await setUp()
+  const spy = vi.spyOn(fs, 'statfs').mockResolvedValue(Object.assign(await fs.statfs(home), { type: 0x65735546 }))
+  syncBuiltinESMExports()
+  onTestFinished(() => {
+    spy.mockRestore()
+    syncBuiltinESMExports()
+  })
+  const fuse = [expect.stringMatching(/^FAIL .*FUSE.*Fix: stop Kubo, set "sync": true.*start it$/)]
+  expect(await doctor({ blocks_disk: home })).toEqual(fuse)
+  mountRepository()
+  expect(await doctor()).toEqual(fuse)
+  const api = join(home, '.ipfs/api')
+  writeFileSync(api, kubo.api)
+  utimesSync(api, 0, 0)
+  kubo.config = configWith(true)
+  mountRepository()
+  expect(await doctor()).toEqual(RESTART)
+  writeFileSync(api, kubo.api)
+  expect(await doctor()).toEqual([])
+})
+
+it('fails a Kubo on another machine that has not been restarted with sync', async () => {
+  const { kubo, doctor } = await setUp()
+  kubo.config = configWith(true)
+  const body = JSON.stringify({ OldCfg: configWith(false) })
+  kubo.fail('config/profile/apply', { type: 'answer', status: 200, body }, 1)
+  expect(await doctor()).toEqual(RESTART)
+  expect(await doctor()).toEqual([])
 })
 
 it('fails a Kubo that hides its configuration, unless the peer can flush its disk', async () => {

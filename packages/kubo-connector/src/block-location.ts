@@ -25,7 +25,7 @@ const kuboConfig = z.object({
  * Where the free space for Kubo's blocks can be measured: in a directory of this machine, on the disk that Kubo reports
  * for its repository, or nowhere.
  */
-export type BlockLocation = { readonly folder: string } | 'repository' | 'unknown'
+export type BlockLocation = { readonly folder: string; readonly repo: string } | 'repository' | 'unknown'
 
 /** Returns the datastore in a `Datastore.Spec` that has the blocks, or undefined if it does not keep them on a disk. */
 function blockstoreOf(spec: unknown, depth = 0): z.output<typeof datastore> | undefined {
@@ -39,10 +39,10 @@ function blockstoreOf(spec: unknown, depth = 0): z.output<typeof datastore> | un
 /** Returns the directory that a `Datastore.Spec` keeps blocks in, or undefined if it does not keep them in one. */
 export const blocksPathOf = (spec: unknown): string | undefined => blockstoreOf(spec)?.path
 
-/** Whether Kubo never flushes blocks. Before a pin it asks its datastores to flush, but flatfs ignores that. */
-export function hasUnflushedBlocks(config: unknown): boolean {
+/** The setting `sync`, if the blocks are in flatfs. Without it, flatfs ignores Kubo's request to flush before a pin. */
+export function flatfsSyncOf(config: unknown): boolean | undefined {
   const store = blockstoreOf(kuboConfig.safeParse(config).data?.Datastore?.Spec)
-  return store?.type === 'flatfs' && store.sync === false
+  return store?.type === 'flatfs' ? store.sync !== false : undefined
 }
 
 /** The value of `--repo-dir` in Kubo's command line, or an empty string. */
@@ -66,7 +66,7 @@ export async function locateBlocks(config: unknown, ipfsPath: string, repoDir = 
   if (Identity !== undefined && isAbsolute(repo) && (await peerIdIn(repo)) === Identity.PeerID) {
     const folder = resolve(repo, path)
     // A datastore is never empty. If it seems so, this process lacks a mount that Kubo has.
-    return (await readdir(folder).catch(() => [])).length > 0 ? { folder } : 'unknown'
+    return (await readdir(folder).catch(() => [])).length > 0 ? { folder, repo } : 'unknown'
   }
   // Kubo reports the disk of `IPFS_PATH` or `~/.ipfs`, whichever repository it uses.
   if (repoDir !== '' && posix.join(repoDir, '/') !== (ipfsPath && posix.join(ipfsPath, '/'))) return 'unknown'

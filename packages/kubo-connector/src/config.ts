@@ -67,7 +67,7 @@ export const ipfsHttpConfig = z.strictObject({
     .optional()
     .describe(
       "Any directory on the disk that holds Kubo's blocks, as this peer sees it, or `none` to go by `StorageMax` alone. " +
-        "The peer measures that disk, and flushes it unless Kubo syncs its blocks. Set it if this peer cannot read Kubo's repository.",
+        "The peer measures that disk, and flushes it unless Kubo is known to sync its blocks. Set it if this peer cannot read Kubo's repository.",
     ),
   authorization: z
     .string()

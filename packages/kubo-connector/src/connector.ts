@@ -43,13 +43,14 @@ import { measureDisk } from '@cluster/runtime/files'
 import { inParallel } from '@cluster/runtime/parallel'
 import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
-import { type BlockLocation, hasUnflushedBlocks, locateBlocks, repoDirIn } from './block-location.ts'
+import { type BlockLocation, flatfsSyncOf, locateBlocks, repoDirIn } from './block-location.ts'
 import { BlockWriter, holdBlock, holdBlocks } from './blocks.ts'
 import { proxiedPin } from './cluster-proxy.ts'
 import type { IpfsHttpConfig } from './config.ts'
 import { diskOf, expectPinnableRoot, type KuboDisk } from './disk.ts'
+import { type Durability, durabilityOf } from './durability.ts'
 import { endpointOf } from './endpoint.ts'
-import { type Durability, Flusher } from './flusher.ts'
+import { Flusher } from './flusher.ts'
 import { nameSourceOf, resolved } from './name-source.ts'
 import { NAME, nameOver } from './names.ts'
 import { expectLocal, hasUndecodableBlock, type PinCall, pinAdd, pinUpdate } from './pin.ts'
@@ -85,6 +86,7 @@ const system = z.object({
 })
 const peerList = z.object({ Peers: z.array(z.object({ Peer: z.string() })).nullish() })
 const peeringList = z.object({ Peers: z.array(z.object({ ID: z.string() })).nullish() })
+const profileChange = z.object({ OldCfg: z.unknown() })
 const collected = z.object({ Key: z.object({ '/': z.string() }).nullish(), Error: z.string().optional() })
 
 export interface KuboConnectorOptions {
@@ -197,7 +199,18 @@ export class KuboConnector implements IpfsConnector {
   /** Finds out whether the daemon's version and datastore are fit for a cluster. */
   async inspect(options: AbortOptions = {}): Promise<KuboFacts> {
     const { version, unsupported } = (await this.#release.capabilities(options).catch(unlessRefused)) ?? {}
-    return { version, unsupported, durability: await this.#durability(options) }
+    const durability = await this.#durability(options)
+    const isOutdated = durability.by === 'kubo' && flatfsSyncOf(await this.#loadedConfig(options)) === false
+    return { version, unsupported, durability: isOutdated ? { by: 'nobody', mayNeedRestart: true } : durability }
+  }
+
+  /**
+   * The config that Kubo has in memory, which only the dry run of a profile shows. It lacks the edits of the file since
+   * the start, unless `ipfs config` has changed anything after them.
+   */
+  async #loadedConfig(options: AbortOptions): Promise<unknown> {
+    const path = 'config/profile/apply?dry-run=true&arg=server'
+    return (await this.#json(path, profileChange, options).catch(unlessRefused))?.OldCfg
   }
 
   async pin(pin: Pin, options: PinCallOptions & PinLocalOptions = {}): Promise<void> {
@@ -498,13 +511,9 @@ export class KuboConnector implements IpfsConnector {
 
   async #durability(options: AbortOptions): Promise<Durability> {
     const config = await this.#kuboConfig(options)
-    if (config !== undefined && !hasUnflushedBlocks(config)) return { by: 'kubo' }
     const { blocks_disk } = this.#config
-    if (blocks_disk !== undefined && blocks_disk !== 'none')
-      return { by: 'peer', folder: blocks_disk, isConfigured: true }
-    if (config === undefined) return { by: 'unknown' }
-    const where = await this.#locate(config, await this.#system(options), options)
-    return typeof where === 'string' ? { by: 'nobody' } : { by: 'peer', folder: where.folder, isConfigured: false }
+    const locate = async () => this.#locate(config, await this.#system(options), options)
+    return durabilityOf(config, blocks_disk === 'none' ? undefined : blocks_disk, locate)
   }
 
   /** Kubo keeps blocks by a temporary pin. */

@@ -4,13 +4,16 @@ import { syncPath } from '@cluster/runtime/files'
 
 /**
  * Answers each line with a line: the exit code of `sync`, and its message. `-f` has to open the directory, so all file
- * systems are flushed if it is closed to this user.
+ * systems are flushed if it is closed to this user, or if the line says `all`.
  */
 const SCRIPT = `set -f
-while read -r _; do
-  message=$(if [ -r "$1" ]; then sync -f "$1"; else sync; fi 2>&1)
+while read -r scope; do
+  message=$(if [ "$scope" = one ] && [ -r "$1" ]; then sync -f "$1"; else sync; fi 2>&1)
   echo $? $message
 done`
+
+/** The directory's file system, or all of this machine. */
+type Scope = 'one' | 'all'
 
 /**
  * Flushes the file system of a directory. Node has no `syncfs`, so this runs `sync -f`. A shell that stays running
@@ -25,9 +28,9 @@ export class DiskSync {
   }
 
   /** Calls must not overlap. */
-  async run(): Promise<void> {
+  async run(scope: Scope): Promise<void> {
     if (!this.#shell?.isRunning()) this.#shell = startShell(this.folder)
-    const answer = await this.#shell.ask()
+    const answer = await this.#shell.ask(scope)
     if (answer !== '0') {
       this.close()
       throw new Error(answer.replace(/^\d+ /, ''))
@@ -52,8 +55,8 @@ function startShell(folder: string) {
     })
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
   return {
-    async ask(): Promise<string> {
-      child.stdin.write('\n')
+    async ask(scope: Scope): Promise<string> {
+      child.stdin.write(`${scope}\n`)
       const { done, value } = await lines.next()
       return done ? failure : value
     },

@@ -8,15 +8,8 @@ import {
 } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
 import { DiskSync } from './disk-sync.ts'
+import { type Durability, SYNC_FIX } from './durability.ts'
 import type { KuboRpc } from './rpc.ts'
-
-/** Who writes Kubo's blocks to disk before they are acknowledged. It is unknown if Kubo does not show its configuration. */
-export type Durability =
-  | { readonly by: 'kubo' }
-  /** `isConfigured`: the folder is `blocks_disk`, and was not found by reading Kubo's repository. */
-  | { readonly by: 'peer'; readonly folder: string; readonly isConfigured: boolean }
-  | { readonly by: 'nobody' }
-  | { readonly by: 'unknown' }
 
 /** Kubo may be restarted with another configuration between two requests. */
 const DURABILITY_TTL_MS = 60_000
@@ -92,13 +85,14 @@ export class Flusher {
     const durability = await this.#durability()
     if (this.#isStopped) throw new ClusterError('STOPPED', {})
     if (durability.by !== 'peer') return
-    const { folder } = durability
+    const { folder, isFuse } = durability
     if (this.#disk?.folder !== folder) {
       this.#disk?.close()
       this.#disk = new DiskSync(folder)
     }
-    await this.#disk.run().catch((cause: unknown) => {
-      const why = `cannot flush Kubo's blocks in ${folder}: ${errorText(cause)}. Check that disk, or set "sync": true in Datastore.Spec of Kubo's config`
+    // The files of a FUSE server such as mergerfs are on other file systems of this machine.
+    await this.#disk.run(isFuse ? 'all' : 'one').catch((cause: unknown) => {
+      const why = `cannot flush Kubo's blocks in ${folder}: ${errorText(cause)}. Check that disk, or ${SYNC_FIX}`
       throw new ClusterError('IPFS_FAILED', { why }, { cause })
     })
   }
@@ -108,11 +102,19 @@ export class Flusher {
     const [known, { outages }] = [this.#known, rpc]
     if (known?.outages === outages && clock.monotonic() < known.until) return known.durability
     const durability = await inspect()
-    if (durability.by !== known?.durability.by && (durability.by === 'nobody' || durability.by === 'unknown'))
-      log.warn(
-        `a power failure may lose acknowledged content, since this peer cannot flush Kubo's disk. Set "sync": true in Datastore.Spec of Kubo's config, or set ipfs_connector.ipfshttp.blocks_disk`,
-      )
+    const risk = riskOf(durability)
+    if (risk !== undefined && risk !== (known && riskOf(known.durability)))
+      log.warn(`a power failure may lose acknowledged content, since ${risk}`)
     this.#known = { durability, outages, until: clock.monotonic() + DURABILITY_TTL_MS }
     return durability
   }
+}
+
+function riskOf(durability: Durability): string | undefined {
+  if (durability.by === 'kubo') return undefined
+  if (durability.by !== 'peer')
+    return `this peer cannot flush Kubo's disk. Fix: ${SYNC_FIX}, or set ipfs_connector.ipfshttp.blocks_disk`
+  return durability.isFuse
+    ? `Kubo's blocks are on a FUSE file system, which ignores a flush. Fix: ${SYNC_FIX}`
+    : undefined
 }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as fc from 'fast-check'
 import { expect, it, onTestFinished } from 'vitest'
-import { blocksPathOf, hasUnflushedBlocks, locateBlocks, repoDirIn } from '../src/block-location.ts'
+import { blocksPathOf, flatfsSyncOf, locateBlocks, repoDirIn } from '../src/block-location.ts'
 
 const mounting = (blocks: object) => ({
   type: 'mount',
@@ -34,10 +34,10 @@ it('uses a local directory only if it has the blocks of the same Kubo', async ()
   await mkdir(folder)
   expect(await locateBlocks(configOf(flatfs('blocks')), repo), 'the mount is not visible').toBe('unknown')
   await writeFile(join(folder, 'SHARDING'), '')
-  expect(await locateBlocks(configOf(flatfs('blocks')), repo)).toEqual({ folder })
+  expect(await locateBlocks(configOf(flatfs('blocks')), repo)).toEqual({ folder, repo })
   expect(await locateBlocks(configOf(flatfs('blocks'), 'another'), repo)).toBe('repository')
   expect(await locateBlocks(undefined, repo)).toBe('repository')
-  expect(await locateBlocks(configOf(flatfs('blocks')), '/no/such/repo', repo), '--repo-dir').toEqual({ folder })
+  expect(await locateBlocks(configOf(flatfs('blocks')), '/no/such/repo', repo), '--repo-dir').toEqual({ folder, repo })
 })
 
 it.each([
@@ -62,11 +62,11 @@ it('accepts any JSON as a datastore spec', async () => {
 })
 
 it.each([
-  [true, mounting({ type: 'flatfs', path: 'blocks', sync: false })],
-  [true, mounting({ type: 'measure', child: { type: 'flatfs', path: 'blocks', sync: false } })],
-  [false, mounting({ type: 'flatfs', path: 'blocks', sync: true })],
-  [false, { type: 'measure', child: { type: 'badgerds', path: 'badgerds', syncWrites: false } }],
-  [false, undefined],
-])('blocks stay unflushed only in flatfs without sync: %s for %j', (expected, spec) => {
-  expect(hasUnflushedBlocks(configOf(spec))).toBe(expected)
+  [false, mounting({ type: 'flatfs', path: 'blocks', sync: false })],
+  [false, mounting({ type: 'measure', child: { type: 'flatfs', path: 'blocks', sync: false } })],
+  [true, mounting({ type: 'flatfs', path: 'blocks', sync: true })],
+  [undefined, { type: 'measure', child: { type: 'badgerds', path: 'badgerds', syncWrites: false } }],
+  [undefined, undefined],
+])('only flatfs has the setting sync: %s for %j', (expected, spec) => {
+  expect(flatfsSyncOf(configOf(spec))).toBe(expected)
 })

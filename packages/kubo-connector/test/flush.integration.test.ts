@@ -1,4 +1,6 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import fs from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { rawBlock, stream } from '@cluster/connector-kit/testing'
@@ -50,7 +52,7 @@ it.each<[string, (kubo: KuboConnector) => Promise<void>]>([
   const { kubo, at, flushes } = await open()
   await kubo.blockPut(stream([b]))
   writeFileSync(at('fail'), '')
-  const message = expect.stringMatching(/cannot flush .*Input\/output error.*"sync": true/)
+  const message = expect.stringMatching(/cannot flush .*Input\/output error.*"sync": true.*restart Kubo/)
   await expect(write(kubo)).rejects.toMatchObject({ code: 'IPFS_FAILED', message })
   rmSync(at('fail'))
   await write(kubo)
@@ -115,14 +117,39 @@ it('the writes that end during a flush share the next one', async () => {
   expect(flushes()).toHaveLength(2)
 })
 
-it('leaves it to a Kubo that syncs its blocks, until that is reconfigured', async () => {
-  const { kubo, spec, clock, flushes } = await open({ sync: true })
+it('flushes a disk although the config says sync, since Kubo may not have been restarted', async () => {
+  const { kubo, flushes } = await open({ sync: true })
+  await kubo.blockPut(stream([a]))
+  expect(flushes()).toHaveLength(1)
+})
+
+it('leaves it to a Kubo that has started with sync, until its config changes', async () => {
+  const { kubo, fake, clock, at, flushes } = await open({ sync: true, isReachable: false })
+  vi.stubEnv('HOME', at('disk'))
+  const inRepo = (name: string) => at(`disk/.ipfs/${name}`)
+  fake.config.Identity = { PeerID: fake.id }
+  mkdirSync(inRepo('blocks/AB'), { recursive: true })
+  writeFileSync(inRepo('config'), JSON.stringify(fake.config))
+  writeFileSync(inRepo('api'), fake.api)
   await kubo.blockPut(stream([a]))
   expect(flushes()).toEqual([])
-  spec.sync = false
+  utimesSync(inRepo('api'), 0, 0)
   await clock.advance(60_000)
   await kubo.blockPut(stream([b]))
-  expect(flushes()).toHaveLength(1)
+  expect(flushes()).toEqual([`-f ${inRepo('blocks')}`])
+})
+
+it('flushes all disks, and warns, if the blocks are on FUSE', async () => {
+  const { kubo, log, at, flushes } = await open()
+  const spy = vi.spyOn(fs, 'statfs').mockResolvedValue(Object.assign(await fs.statfs(at('disk')), { type: 0x65735546 }))
+  syncBuiltinESMExports()
+  onTestFinished(() => {
+    spy.mockRestore()
+    syncBuiltinESMExports()
+  })
+  await kubo.blockPut(stream([a]))
+  const warnings = log.lines.filter(({ level }) => level === 'warn').map(({ text }) => text)
+  expect([flushes(), warnings]).toEqual([[''], [expect.stringMatching(/FUSE.*"sync": true.*restart Kubo/)]])
 })
 
 it('warns once if it cannot reach the disk', async () => {

@@ -39,6 +39,7 @@ export async function checkClock(folder: string, now: number): Promise<readonly 
 
 const IPFS_TIMEOUT_MS = 5_000
 const SYNC_FIX = `stop Kubo, set "sync": true in Datastore.Spec of its config, and start it`
+const RESTART_FIX = 'restart Kubo, which reads "sync" only when it starts'
 const DISK_FIX = 'if Kubo runs on this machine, set ipfs_connector.ipfshttp.blocks_disk to any directory on its disk'
 
 type Durability = Awaited<ReturnType<KuboConnector['inspect']>>['durability']
@@ -50,10 +51,18 @@ async function checkDurability(durability: Durability, configFolder: string): Pr
     const text = `it refuses config/show, and by default does not sync its blocks, ${risk}`
     return [fail('Kubo', text, `allow /api/v0/config/show in its API.Authorizations. Or, ${DISK_FIX}`)]
   }
-  if (durability.by === 'peer' && (durability.isConfigured || (await mayPeerRead(durability.folder, configFolder))))
+  const isReached =
+    durability.by === 'peer' && (durability.isConfigured || (await mayPeerRead(durability.folder, configFolder)))
+  const isFuse = durability.by === 'peer' && durability.isFuse
+  if (isReached && !isFuse)
     return [pass('Kubo', `the peer flushes the disk of ${durability.folder} before it acknowledges content`)]
-  const text = `its flatfs datastore has "sync": false and the peer cannot reach its disk, ${risk}`
-  return [fail('Kubo', text, `${SYNC_FIX}. Or, ${DISK_FIX}`)]
+  const { mayNeedRestart } = durability
+  const setting = mayNeedRestart ? 'its config has changed since it started' : 'its flatfs datastore has "sync": false'
+  const disk = isFuse
+    ? `its blocks are on a FUSE file system, which the peer cannot flush`
+    : 'the peer cannot reach its disk'
+  const fix = mayNeedRestart ? RESTART_FIX : isFuse ? SYNC_FIX : `${SYNC_FIX}. Or, ${DISK_FIX}`
+  return [fail('Kubo', `${setting} and ${disk}, ${risk}`, fix)]
 }
 
 /** Kubo's repository is private, so root may have found one that is closed to the user of the peer. */
