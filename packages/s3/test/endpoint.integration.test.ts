@@ -38,6 +38,17 @@ it('the SDK on its defaults writes, lists, reads and deletes odd keys', async ()
   expect(objects.size).toBe(0)
 })
 
+it.each([
+  ['photos/my+report', 'my report'],
+  ['/photos/my%20report', 'my report'],
+  ['photos%2Fmy%2Breport?versionId=null', 'my+report'],
+])('the source %s of a copy is the object %j', async (source, key) => {
+  const { send } = await startEndpoint()
+  for (const body of ['my report', 'my+report']) await send('PUT', `/photos/${encodeURIComponent(body)}`, { body })
+  await send('PUT', '/photos/copy', { headers: { 'x-amz-copy-source': source } })
+  expect((await send('GET', '/photos/copy')).text).toBe(key)
+})
+
 it.each(CHECKSUM_ALGORITHMS)('a stream with a trailing %s comes back with that checksum', async (ChecksumAlgorithm) => {
   const { client } = await startEndpoint()
   const pieces = [1, 2, 3].map((fill) => Buffer.alloc(70_001, fill))

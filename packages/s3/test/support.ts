@@ -56,6 +56,11 @@ function fakeBuckets() {
       objects.set(name.key, object)
       return object
     },
+    async copy(source, name) {
+      const object = { ...source, ...name, bytes: objects.get(source.key)?.bytes ?? Buffer.of(), by: undefined }
+      objects.set(name.key, object)
+      return object
+    },
     async object(name) {
       const object = objects.get(name.key)
       if (object === undefined) throw new ClusterError('OBJECT_NOT_FOUND', name)

@@ -10,7 +10,8 @@ import { partOf } from './multipart.ts'
 async function sourceOf({ buckets, headers, read }: Call): Promise<StoredObject> {
   const text = fromHeaderBytes(headers.get('x-amz-copy-source') ?? '').toString()
   const [path, search] = splitAtFirst(text, '?')
-  const name = nameInPath(path)
+  // Unlike in a URL's path, S3 reads a plus sign as a space here, and s5cmd relies on that.
+  const name = nameInPath(path.replaceAll('+', ' '))
   const [parameter, version] = splitAtFirst(search, '=')
   if (name.key === '' || (text.includes('?') && parameter !== 'versionId'))
     throw new S3Error(
