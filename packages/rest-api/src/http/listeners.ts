@@ -3,7 +3,6 @@ import { createServer as createHttpServer, type Server as HttpServer } from 'nod
 import { createServer as createHttpsServer, Server as HttpsServer } from 'node:https'
 import { connect, createServer as createNetServer, type ListenOptions, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import type { SecureContextOptions } from 'node:tls'
 import { isMainThread } from 'node:worker_threads'
 import { ClusterError, errorText } from '@cluster/interface'
 import { multiaddr } from '@multiformats/multiaddr'
@@ -27,21 +26,6 @@ export interface Limits {
 const HEADER_SLACK = 4096
 /** Minimum interval of Node's periodic check for request timeouts. Each check wakes the process. */
 const TIMEOUT_CHECK_MS = 1000
-
-/** The same TLS options as Go peers use (docs/internals/go/rest.md#tls). */
-const TLS_OPTIONS: SecureContextOptions = {
-  minVersion: 'TLSv1.2',
-  ecdhCurve: 'P-521:P-384:P-256',
-  ciphers: [
-    'TLS_AES_256_GCM_SHA384',
-    'TLS_CHACHA20_POLY1305_SHA256',
-    'TLS_AES_128_GCM_SHA256',
-    'ECDHE-RSA-AES256-GCM-SHA384',
-    'ECDHE-RSA-AES256-SHA',
-    'AES256-GCM-SHA384',
-    'AES256-SHA',
-  ].join(':'),
-}
 
 const rawResponse = (status: string, text = status): string =>
   `HTTP/1.1 ${status}\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n${text}`
@@ -87,7 +71,7 @@ export const createUnboundServer = (limits: Limits, tls: TlsMaterial | undefined
     tls === undefined
       ? createHttpServer(options, listener)
       : createHttpsServer(
-          { ...options, ...TLS_OPTIONS, cert: tls.cert, key: tls.key, handshakeTimeout: options.headersTimeout },
+          { ...options, cert: tls.cert, key: tls.key, handshakeTimeout: options.headersTimeout },
           listener,
         )
   server.on('clientError', onClientError)
@@ -226,7 +210,7 @@ export const listen = async (
         server.keepAliveTimeoutBuffer = 0
       }),
     renewTls: ({ cert, key }) => {
-      if (server instanceof HttpsServer) server.setSecureContext({ ...TLS_OPTIONS, cert, key })
+      if (server instanceof HttpsServer) server.setSecureContext({ cert, key })
     },
     destroyConnections: () => {
       server.closeAllConnections()
