@@ -45,18 +45,23 @@ const STATUS = {
 
 export type S3Code = keyof typeof STATUS
 
+type Texts = Readonly<Record<string, string>>
+
 /** A refusal in S3's terms. It never leaves this package, other than as a response. */
 export class S3Error extends Error {
   override readonly name = 'S3Error'
   readonly code: S3Code
   readonly status: number
-  readonly headers: Readonly<Record<string, string>>
+  readonly headers: Texts
+  /** Further elements of the body. */
+  readonly fields: Texts
 
-  constructor(code: S3Code, message: string, headers: Readonly<Record<string, string>> = {}) {
+  constructor(code: S3Code, message: string, { headers = {}, fields = {} }: { headers?: Texts; fields?: Texts } = {}) {
     super(message)
     this.code = code
     this.status = STATUS[code]
     this.headers = headers
+    this.fields = fields
   }
 }
 
@@ -105,8 +110,9 @@ export function s3ErrorOf(err: unknown): S3Error {
   if (!isClusterError(err)) return new S3Error('InternalError', "an unexpected error occurred: see the peer's log")
   const waitMs = isClusterError(err, 'RATE_LIMITED') ? err.data.retryAfterMs : undefined
   const message = err.message.includes('. Fix: ') ? err.message : `${err.message}. Fix: ${err.fix}`
-  return new S3Error(codeOf(err), message, {
+  const headers = {
     'x-cluster-error': err.code,
     ...(waitMs !== undefined && { 'retry-after': String(Math.max(1, Math.ceil(waitMs / 1_000))) }),
-  })
+  }
+  return new S3Error(codeOf(err), message, { headers })
 }

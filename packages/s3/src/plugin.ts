@@ -11,7 +11,7 @@ import { loadHashers } from './checksums.ts'
 import { S3Error, s3ErrorOf } from './errors.ts'
 import { Payload } from './payload.ts'
 import { parseRequest } from './request.ts'
-import { Responder } from './responder.ts'
+import { Responder, writeHead } from './responder.ts'
 import { operationOf } from './routes.ts'
 import { type S3Config, s3Section } from './section.ts'
 
@@ -58,7 +58,7 @@ export const s3: FastifyPluginAsync<S3Options> = async (app, options) => {
     const { req } = res
     const { method = '' } = req
     const { config, cors } = rules()
-    if (cors.isPreflight(req)) return void res.writeHead(204, cors.preflightHeaders(req, false)).end()
+    if (cors.isPreflight(req)) return void writeHead(res, 204, cors.preflightHeaders(req, false)).end()
     const responder = new Responder(deps, res, randomUUID(), cors.headers(req))
     const startedAt = clock.monotonic()
     let route = ''

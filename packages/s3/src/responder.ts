@@ -21,6 +21,16 @@ const XML_TYPE = { 'content-type': 'application/xml' }
 /** Clients and proxies commonly give up after 30 or 60 s of silence. */
 const SILENCE_MS = 20_000
 
+/** Some clients search for `ETag:` in this case, and take the keys of metadata from the names as they arrive. */
+function spelled(name: string): string {
+  if (name.startsWith('x-amz-')) return name
+  return name === 'etag' ? 'ETag' : name.replace(/(^|-)[a-z]/g, (start) => start.toUpperCase())
+}
+
+/** Starts a response, with the names of its headers as S3 spells them. */
+export const writeHead = (res: ServerResponse, status: number, headers: Headers): ServerResponse =>
+  res.writeHead(status, Object.fromEntries(Object.entries(headers).map(([name, value]) => [spelled(name), value])))
+
 interface ResponderDeps {
   readonly clock: Clock
   readonly logger: Logger
@@ -52,7 +62,7 @@ export class Responder {
     this.#keepAlive = this.#deps.clock.schedule(SILENCE_MS, () => {
       if (res.destroyed) return
       if (res.headersSent) res.write(' ')
-      else res.writeHead(200, { ...this.#common, ...XML_TYPE }).write(XML_DECLARATION)
+      else writeHead(res, 200, { ...this.#common, ...XML_TYPE }).write(XML_DECLARATION)
       this.keepAlive()
     })
   }
@@ -61,15 +71,15 @@ export class Responder {
     if (xml !== undefined) return this.#sendXml(status, headers, encodeXml(...xml))
     // The length comes last, because Node garbles the non-ASCII bytes of a Content-Disposition that follows it.
     const length = status === 204 || status === 304 ? {} : { 'content-length': String(content?.size ?? 0) }
-    const start = () => this.#res.writeHead(status, { ...headers, ...this.#common, ...length })
+    const start = () => writeHead(this.#res, status, { ...headers, ...this.#common, ...length })
     if (content?.chunks === undefined) start().end()
     else await sendBody(this.#deps, { name: content.name, chunks: content.chunks, hasLength: true }, start)
   }
 
-  fail({ status, headers, code, message }: S3Error): void {
+  fail({ status, headers, code, message, fields }: S3Error): void {
+    const error = { Code: code, Message: message, ...fields, RequestId: this.#requestId }
     if (this.#res.headersSent && this.#keepAlive === undefined) this.#res.destroy()
-    else
-      this.#sendXml(status, headers, encodeXml('Error', { Code: code, Message: message, RequestId: this.#requestId }))
+    else this.#sendXml(status, headers, encodeXml('Error', error))
   }
 
   #sendXml(status: number, headers: Headers, xml: string): void {
@@ -77,6 +87,8 @@ export class Responder {
     const res = this.#res
     if (res.headersSent) return void res.end(xml)
     const body = Buffer.from(XML_DECLARATION + xml)
-    res.writeHead(status, { ...headers, ...this.#common, ...XML_TYPE, 'content-length': String(body.length) }).end(body)
+    writeHead(res, status, { ...headers, ...this.#common, ...XML_TYPE, 'content-length': String(body.length) }).end(
+      body,
+    )
   }
 }

@@ -29,7 +29,7 @@ export function createS3Server(
 ): S3Server {
   const settings = httpSettingsOf(config, { section: 'api.s3', what: 'S3 endpoint', folder })
   return configurable(config, (now) =>
-    createHttpService({ logger, clock, tracing }, { ...settings, defersContinue: true }, () =>
+    createHttpService({ logger, clock, tracing }, { ...settings, defersContinue: true, keepsHeaders: true }, () =>
       createFastifyHandler(
         s3,
         { cluster, config: now, logger, clock, onAnswer, sendsContinue: true },

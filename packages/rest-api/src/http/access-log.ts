@@ -1,8 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { type Clock, type Logger, TOKEN_PREFIX } from '@cluster/interface'
-import { GoResponse } from './go-response.ts'
 import { userOf } from './request-info.ts'
 import { RotatedFile } from './rotated-file.ts'
+import { TrackedResponse } from './tracked-response.ts'
 
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
 const pad2 = (value: number): string => String(value).padStart(2, '0')
@@ -60,7 +60,7 @@ const watcher =
         url,
         protocol: `HTTP/${req.httpVersion}`,
         status: res.statusCode,
-        bytes: res instanceof GoResponse ? res.bodyBytes : 0,
+        bytes: res instanceof TrackedResponse ? res.bodyBytes : 0,
         user: userOf(req),
         seconds: (clock.monotonic() - startedAt) / 1_000,
       }),

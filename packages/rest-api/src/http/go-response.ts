@@ -1,6 +1,5 @@
-import { type IncomingMessage, type OutgoingHttpHeader, type OutgoingHttpHeaders, ServerResponse } from 'node:http'
-
-type Headers = OutgoingHttpHeaders | OutgoingHttpHeader[]
+import type { IncomingMessage, OutgoingHttpHeader } from 'node:http'
+import { type Headers, TrackedResponse } from './tracked-response.ts'
 
 /** Maximum cached header names. Bounded because the daemon behind the IPFS proxy can send arbitrary names. */
 const CACHE_MAX = 500
@@ -8,8 +7,6 @@ const cache = new Map<string, string>()
 
 /** Converts `content-type` to `Content-Type`. */
 const canonical = (name: string): string => {
-  // S3 clients take the keys of an object's metadata from these names, in the case that they arrive in.
-  if (name.startsWith('x-amz-')) return name
   const known = cache.get(name)
   if (known !== undefined) return known
   const written = name.toLowerCase().replace(/(^|-)[a-z]/g, (start) => start.toUpperCase())
@@ -32,25 +29,9 @@ const flat = (headers: Headers): OutgoingHttpHeader[] => {
 
 /**
  * A response whose headers look like those of Go's server, because users' scripts may depend on that. Header names have
- * canonical case (`Content-Type`), and keep-alive headers are omitted. This class also counts the body bytes for the
- * access log.
+ * canonical case (`Content-Type`), and keep-alive headers are omitted.
  */
-export class GoResponse<Request extends IncomingMessage = IncomingMessage> extends ServerResponse<Request> {
-  bodyBytes = 0
-  #onStarted: (() => void) | undefined
-
-  /** Calls `callback` once the headers have been sent, or when the response closes before they are sent. */
-  onceStarted(callback: () => void): void {
-    this.#onStarted = callback
-    this.on('close', this.#notifyStarted)
-  }
-
-  #notifyStarted(): void {
-    const callback = this.#onStarted
-    this.#onStarted = undefined
-    callback?.()
-  }
-
+export class GoResponse<Request extends IncomingMessage = IncomingMessage> extends TrackedResponse<Request> {
   override setHeader(name: string, value: number | string | readonly string[]): this {
     return super.setHeader(canonical(name), value)
   }
@@ -58,28 +39,10 @@ export class GoResponse<Request extends IncomingMessage = IncomingMessage> exten
   override writeHead(status: number, text?: string, headers?: Headers): this
   override writeHead(status: number, headers?: Headers): this
   override writeHead(status: number, second?: string | Headers, third?: Headers): this {
-    this.#notifyStarted()
     const isKeepAlive = this.shouldKeepAlive && this.req.httpVersionMinor > 0 && !this.hasHeader('connection')
     // Suppress the `Connection: keep-alive` header that Node would add by default. Go does not send it.
     if (isKeepAlive) this.removeHeader('connection')
     const headers = typeof second === 'object' ? second : third
     return headers === undefined ? super.writeHead(status) : super.writeHead(status, flat(headers))
   }
-
-  override write(chunk: unknown, ...rest: never[]): boolean {
-    this.#count(chunk)
-    return super.write(chunk, ...rest)
-  }
-
-  override end(...args: never[]): this {
-    this.#count(args[0])
-    return super.end(...args)
-  }
-
-  #count(chunk: unknown): void {
-    if (typeof chunk === 'string') this.bodyBytes += Buffer.byteLength(chunk)
-    else if (chunk instanceof Uint8Array) this.bodyBytes += chunk.length
-  }
 }
-
-export type GoListener = (req: IncomingMessage, res: GoResponse) => void

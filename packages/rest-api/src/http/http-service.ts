@@ -4,10 +4,12 @@ import { resolve } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { type Clock, ClusterError, errorText, type Logger, type Startable, type Tracing } from '@cluster/interface'
 import { type AccessLog, createAccessLog } from './access-log.ts'
+import { GoResponse } from './go-response.ts'
 import type { HttpTimes } from './http-times.ts'
 import { createUnboundServer, type Limits, type Listener, listen, type TlsMaterial } from './listeners.ts'
 import { oneAtATime } from './pipelining.ts'
 import { routeOf } from './request-info.ts'
+import { type TrackedListener, TrackedResponse } from './tracked-response.ts'
 
 export interface HttpServiceDeps {
   readonly logger: Logger
@@ -38,6 +40,8 @@ export interface HttpServiceSettings {
   readonly isOwnerOnly?: boolean
   /** Set if the handler answers `Expect: 100-continue`. Otherwise Node does, before the handler can refuse. */
   readonly defersContinue?: boolean
+  /** Set to send headers as the handler and Node write them. Otherwise they look like those of Go's server. */
+  readonly keepsHeaders?: boolean
 }
 
 export interface RequestHandler {
@@ -84,6 +88,12 @@ const limitsOf = (times: HttpTimes): Limits => ({
   idleTimeoutMs: Math.ceil(times.idle_timeout),
 })
 
+const serverOf = (settings: HttpServiceSettings, tls: TlsMaterial | undefined, listener: TrackedListener) => {
+  const { times, keepsHeaders, defersContinue } = settings
+  const server = createUnboundServer(limitsOf(times), tls, listener, keepsHeaders ? TrackedResponse : GoResponse)
+  return defersContinue ? server.on('checkContinue', (req, res) => server.emit('request', req, res)) : server
+}
+
 /**
  * Creates an HTTP server for a request handler, with the listen addresses, TLS, limits and access log of a service.json
  * section.
@@ -94,7 +104,6 @@ export const createHttpService = (
   createHandler: () => Promise<RequestHandler>,
 ): HttpService => {
   const { times, folder, section, listenKey, what, isOwnerOnly = false } = settings
-  const limits = limitsOf(times)
   let listeners: Listener[] = []
   let close: () => Promise<void> = async () => {}
   let end: () => void = () => {}
@@ -165,17 +174,11 @@ export const createHttpService = (
         await accessLog.close()
       }
       const listener = listenerOf(handler, accessLog)
-      const serverWith = (certificate: TlsMaterial | undefined) => {
-        const server = createUnboundServer(limits, certificate, listener)
-        return settings.defersContinue
-          ? server.on('checkContinue', (req, res) => server.emit('request', req, res))
-          : server
-      }
-      attachServer = serverWith(undefined)
+      attachServer = serverOf(settings, undefined, listener)
       try {
         for (const address of settings.addresses) {
           listeners.push(
-            await listen(serverWith(tls), address, {
+            await listen(serverOf(settings, tls, listener), address, {
               tls: tls !== undefined,
               key: `${section}.${listenKey}`,
               what,

@@ -6,8 +6,8 @@ import type { Duplex } from 'node:stream'
 import { isMainThread } from 'node:worker_threads'
 import { ClusterError, errorText } from '@cluster/interface'
 import { multiaddr } from '@multiformats/multiaddr'
-import { type GoListener, GoResponse } from './go-response.ts'
 import { connectionAccepted } from './request-scheduler.ts'
+import type { TrackedListener, TrackedResponse } from './tracked-response.ts'
 
 /** The content of PEM files. */
 export interface TlsMaterial {
@@ -53,7 +53,12 @@ const onClientError = (err: Error & { code?: string }, socket: Duplex): void => 
 }
 
 /** Creates an HTTP server that does not listen yet. */
-export const createUnboundServer = (limits: Limits, tls: TlsMaterial | undefined, listener: GoListener): HttpServer => {
+export const createUnboundServer = (
+  limits: Limits,
+  tls: TlsMaterial | undefined,
+  listener: TrackedListener,
+  ServerResponse: typeof TrackedResponse,
+): HttpServer => {
   const { readHeaderTimeoutMs, readTimeoutMs } = limits
   // Cap the header timeout at the request timeout, because Node throws if it is larger.
   const headersTimeout = readTimeoutMs > 0 ? Math.min(readHeaderTimeoutMs, readTimeoutMs) : readHeaderTimeoutMs
@@ -65,7 +70,7 @@ export const createUnboundServer = (limits: Limits, tls: TlsMaterial | undefined
     // Make the check interval half as long as the timeout, so that a timeout fires at most 50% late.
     connectionsCheckingInterval: Math.max(TIMEOUT_CHECK_MS, Math.ceil((headersTimeout || readTimeoutMs) / 2)),
     requireHostHeader: true,
-    ServerResponse: GoResponse,
+    ServerResponse,
   }
   const server: HttpServer =
     tls === undefined

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net'
-import type { GoListener } from './go-response.ts'
 import { scheduleRequest } from './request-scheduler.ts'
+import type { TrackedListener } from './tracked-response.ts'
 
 /**
  * Maximum pipelined requests queued per connection. No real client needs more, and each queued request keeps its
@@ -12,7 +12,7 @@ const WAITING_MAX = 1_000
  * Handles the pipelined requests of a connection one at a time. By default, Node handles them concurrently, and buffers
  * the later responses until the first has been sent. A client that never reads could then exhaust the server's memory.
  */
-export function oneAtATime(handle: GoListener, isSelfLimited = false): GoListener {
+export function oneAtATime(handle: TrackedListener, isSelfLimited = false): TrackedListener {
   /** The unfinished requests of each connection. The first is in progress. */
   const queues = new WeakMap<Socket, (() => void)[]>()
   const queueOf = (socket: Socket): (() => void)[] => {

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import type { GoResponse } from './go-response.ts'
+import type { TrackedResponse } from './tracked-response.ts'
 
 /**
  * While new connections keep arriving, the server postpones requests in order to accept those connections first. It
@@ -213,7 +213,7 @@ const queueOf = ({ method = '', url = '' }: IncomingMessage): RequestQueue => {
  */
 export const scheduleRequest = (
   req: IncomingMessage,
-  res: GoResponse,
+  res: TrackedResponse,
   start: () => void,
   isSelfLimited = false,
 ): void => {

@@ -37,7 +37,9 @@ function selectBytes(object: StoredObject, headers: Fields): Selection {
   const { status, range } = selectRange({ size, etag: '"-"' }, { range: wanted }, {})
   if (status === 416)
     throw new S3Error('InvalidRange', `the range ${quoted(wanted)} is outside the object's ${size} bytes`, {
-      'content-range': `bytes */${size}`,
+      headers: { 'content-range': `bytes */${size}` },
+      // The AWS Common Runtime asks for a range first, and recognizes an empty object by this size.
+      fields: { RangeRequested: wanted, ActualObjectSize: String(size) },
     })
   return range === undefined ? { checksum } : { range }
 }
