@@ -161,10 +161,12 @@ export class SignatureChain {
     this.#context = `${date}\n${createScope(date.slice(0, 8), region, 's3')}`
   }
 
+  stringToSign(hashes: string, kind = ''): string {
+    return `${ALGORITHM_IDENTIFIER}${kind}\n${this.#context}\n${hashes}`
+  }
+
   #accepts(kind: string, hashes: string, claimed: string): boolean {
-    const expected = createHmac('sha256', this.#key).update(
-      `${ALGORITHM_IDENTIFIER}${kind}\n${this.#context}\n${hashes}`,
-    )
+    const expected = createHmac('sha256', this.#key).update(this.stringToSign(hashes, kind))
     const isRight = /^[\da-f]{64}$/.test(claimed) && timingSafeEqual(expected.digest(), Buffer.from(claimed, 'hex'))
     if (isRight) this.#previous = claimed
     return isRight
@@ -183,15 +185,55 @@ export class SignatureChain {
   }
 }
 
+/** The values of the signed headers. */
+type Signed = Readonly<Record<string, string>>
+
 /** The library's own signer would add headers, and would hash a header's bytes as if they were text. */
-function canonicalRequest(request: S3Request, path: string, { signedHeaders, payloadHash }: Signature): Buffer {
-  const sent = Object.fromEntries([...signedHeaders].map((name) => [name, request.sentHeaders.get(name) ?? '']))
+function canonicalRequest(request: S3Request, path: string, sent: Signed, signature: Signature): Buffer {
+  const { signedHeaders, payloadHash } = signature
   const parts = { ...request, protocol: '', hostname: '', headers: sent, query: Object.fromEntries(request.query) }
   const headers = getCanonicalHeaders(parts, undefined, new Set(signedHeaders))
   const names = Object.keys(headers).sort()
   const lines = names.map((name) => `${name}:${headers[name]}\n`).join('')
   return fromHeaderBytes(
     [request.method, path, getCanonicalQuery(parts), lines, names.join(';'), payloadHash].join('\n'),
+  )
+}
+
+/**
+ * The SDK for Go, and so rclone and Terraform, signs one of these values of Accept-Encoding, and CDNs replace it. The
+ * header has no effect here, so the request means the same with any value.
+ */
+const withFormerEncodings = (sent: Signed): Signed[] =>
+  'accept-encoding' in sent ? ['identity', 'gzip'].map((value) => ({ ...sent, 'accept-encoding': value })) : []
+
+/** Anyone can name a header as signed. Any other than these may be a secret that a browser or a proxy has added. */
+const SHOWN_HEADERS =
+  /^((x-amz|amz-sdk|content|accept|if)-.*|host|accept|range|date|expect|expires|cache-control|user-agent)$/
+
+function mismatch(
+  request: S3Request,
+  path: string,
+  sent: Signed,
+  signature: Signature,
+  chain: SignatureChain,
+): S3Error {
+  const shown = Object.entries(sent).map(
+    ([name, value]) => [name, SHOWN_HEADERS.test(name) ? value : 'REDACTED'] as const,
+  )
+  const canonical = canonicalRequest(request, path, Object.fromEntries(shown), signature)
+  const list = shown.map(([name, value]) => `${name}: ${quoted(fromHeaderBytes(value).toString())}`).join(', ')
+  const isWhole = shown.every(([name]) => SHOWN_HEADERS.test(name))
+  const fields = {
+    AWSAccessKeyId: signature.accessKeyId,
+    ...(isWhole && { StringToSign: chain.stringToSign(hash('sha256', canonical)) }),
+    SignatureProvided: signature.value,
+    CanonicalRequest: canonical.toString(),
+  }
+  return new S3Error(
+    'SignatureDoesNotMatch',
+    `the signature does not match the request. Check the secret key, and that no proxy changes the path or a signed header. The peer has checked ${request.method} ${quoted(path)} with ${list}`,
+    { fields },
   )
 }
 
@@ -204,11 +246,13 @@ export async function verifySignature(
   // The library caches the key.
   const key = await getSigningKey(Hmac, { accessKeyId, secretAccessKey: secret }, date.slice(0, 8), region, 's3')
   const chain = new SignatureChain(key, signature)
-  // Some clients sign the path as they send it, and some proxies change its escapes. Both forms name the same object.
-  for (const path of new Set([encodePath(decodePath(request.path)), request.path]))
-    if (chain.acceptsRequest(hash('sha256', canonicalRequest(request, path, signature)), value)) return chain
-  throw new S3Error(
-    'SignatureDoesNotMatch',
-    'the signature does not match the request. Check the secret key, and that no proxy changes the path or a signed header, such as Host',
+  const sent = Object.fromEntries(
+    [...signature.signedHeaders].map((name) => [name, request.sentHeaders.get(name) ?? '']),
   )
+  const canonicalPath = encodePath(decodePath(request.path))
+  // Some clients sign the path as they send it, and some proxies change its escapes. Both forms name the same object.
+  for (const headers of [sent, ...withFormerEncodings(sent)])
+    for (const path of new Set([canonicalPath, request.path]))
+      if (chain.acceptsRequest(hash('sha256', canonicalRequest(request, path, headers, signature)), value)) return chain
+  throw mismatch(request, canonicalPath, sent, signature, chain)
 }

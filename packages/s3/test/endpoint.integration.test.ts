@@ -96,6 +96,56 @@ it.each([
   expect(await send('GET', '/photos/a', { headers: { range } })).toMatchObject({ status, text })
 })
 
+it('a range of an empty object is refused with the size, by which clients recognize it', async () => {
+  const { send } = await startEndpoint()
+  await send('PUT', '/photos/a', { body: '' })
+  expect(await send('GET', '/photos/a', { headers: { range: 'bytes=0-7' } })).toMatchObject({
+    status: 416,
+    text: expect.stringContaining('<RangeRequested>bytes=0-7</RangeRequested><ActualObjectSize>0</ActualObjectSize>'),
+  })
+})
+
+it('the names of headers are spelled as in S3', async () => {
+  const { send } = await startEndpoint()
+  const put = await send('PUT', '/photos/a', { headers: { 'x-amz-meta-by': 'me' }, body: 'a' })
+  expect(put.rawHeaders).toContain('ETag')
+  expect((await send('GET', '/photos/a')).rawHeaders).toEqual(
+    expect.arrayContaining(['ETag', 'Last-Modified', 'Content-Length', 'Content-Type', 'x-amz-meta-by']),
+  )
+})
+
+it('the refusal of an upload that waits for 100 Continue says that the connection closes', async () => {
+  const { open, revoke } = await startEndpoint()
+  revoke()
+  const changed = { connection: 'keep-alive', expect: '100-continue' }
+  const { response } = await open('PUT', '/photos/a', { headers: { 'content-length': '1' }, changed })
+  expect(await response).toMatchObject({ status: 403, headers: { connection: 'close' } })
+})
+
+it.each(['identity', 'gzip'])('a proxy may change a signed Accept-Encoding: %s', async (encoding) => {
+  const { send } = await startEndpoint()
+  const sent = { headers: { 'accept-encoding': encoding }, changed: { 'accept-encoding': 'gzip, br' } }
+  expect((await send('GET', '/photos', sent)).status).toBe(200)
+})
+
+it('a wrong signature is answered with what the peer has checked', async () => {
+  const { send } = await startEndpoint()
+  const changed = { host: 'backend:9099' }
+  const { code, text } = await send('GET', '/photos/a%20b', { query: { versionId: 'null' }, changed })
+  const field = (name: string) => new RegExp(`<${name}>(.*)</${name}>`).exec(text)?.[1]?.replaceAll('&#xa;', '\n')
+  expect(code).toBe('SignatureDoesNotMatch')
+  expect(field('Message')).toContain('host: &quot;backend:9099&quot;')
+  expect(field('CanonicalRequest')).toMatch(/^GET\n\/photos\/a%20b\nversionId=null\nhost:backend:9099\n/)
+  expect(field('StringToSign')?.split('\n').at(-1)).toBe(hash('sha256', field('CanonicalRequest') ?? ''))
+})
+
+it.each(['cookie', 'x-origin-secret'])('a wrong signature does not reveal the header %s', async (name) => {
+  const { send } = await startEndpoint()
+  const { code, text } = await send('GET', '/photos', { headers: { [name]: 'guess' }, changed: { [name]: 'hunter2' } })
+  expect([code, text]).toEqual(['SignatureDoesNotMatch', expect.stringContaining(`${name}:REDACTED`)])
+  expect(text).not.toMatch(/hunter2|StringToSign/)
+})
+
 const chunked = {
   'x-amz-content-sha256': 'STREAMING-UNSIGNED-PAYLOAD-TRAILER',
   'x-amz-trailer': 'x-amz-checksum-crc32',

@@ -82,6 +82,15 @@ function fakeBuckets() {
 interface Sent {
   readonly headers?: Record<string, string>
   readonly query?: Record<string, string>
+  /** The headers that a proxy sets, after the request has been signed. */
+  readonly changed?: Record<string, string>
+}
+
+interface Received {
+  readonly status: number | undefined
+  readonly headers: Record<string, unknown>
+  readonly rawHeaders: readonly string[]
+  readonly text: string
 }
 
 export async function startEndpoint(clock: Clock = systemClock, settings = {}) {
@@ -123,20 +132,22 @@ export async function startEndpoint(clock: Clock = systemClock, settings = {}) {
   }
 
   /** Starts a signed request, and leaves its body to the caller. */
-  const open = async (method: string, path: string, { headers, query = {} }: Sent = {}) => {
+  const open = async (method: string, path: string, { headers, query = {}, changed }: Sent = {}) => {
     const all = { host: `127.0.0.1:${port}`, 'x-amz-content-sha256': 'UNSIGNED-PAYLOAD', ...headers }
     const signed = await signer.sign(
       { method, protocol: 'http:', hostname: '', path, query, headers: all },
       { signingDate: new Date(clock.now()) },
     )
     const target = `${path}?${new URLSearchParams(query)}`
-    const req = request({ host: '127.0.0.1', port, method, path: target, headers: signed.headers, agent: false })
-    const response = new Promise<{ status: number | undefined; headers: Record<string, unknown>; text: string }>(
-      (resolve, reject) =>
-        req.on('error', reject).on('response', (res) => {
-          const { statusCode: status, headers } = res
-          res.toArray().then((chunks) => resolve({ status, headers, text: Buffer.concat(chunks).toString() }), reject)
-        }),
+    const sent = { ...signed.headers, ...changed }
+    const req = request({ host: '127.0.0.1', port, method, path: target, headers: sent, agent: false })
+    const response = new Promise<Received>((resolve, reject) =>
+      req.on('error', reject).on('response', (res) => {
+        const { statusCode: status, headers, rawHeaders } = res
+        res
+          .toArray()
+          .then((chunks) => resolve({ status, headers, rawHeaders, text: `${Buffer.concat(chunks)}` }), reject)
+      }),
     )
     return { req, response }
   }
