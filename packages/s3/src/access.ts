@@ -7,6 +7,7 @@ import {
   ClusterError,
   isClusterError,
   type Requester,
+  type Scope,
   type Timer,
 } from '@cluster/interface'
 import { sharedCatchUp } from '@cluster/rest-api/serving'
@@ -17,6 +18,7 @@ import { type Signature, type SignatureChain, signatureOf, verifySignature } fro
 /** Who makes a request. */
 export interface Caller {
   readonly account: string
+  readonly scopes: readonly Scope[]
   readonly buckets: BucketApi
   readonly signature: Signature
   readonly chain: SignatureChain
@@ -93,6 +95,7 @@ export class Access {
     const by = { user: `${token.account}:${token.id}`, address: res.req.socket.remoteAddress }
     return {
       account: token.account,
+      scopes: token.scopes,
       buckets: view.buckets,
       signature,
       chain,

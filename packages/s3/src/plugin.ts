@@ -72,7 +72,7 @@ export const s3: FastifyPluginAsync<S3Options> = async (app, options) => {
       const request = parseRequest({ method, url, rawHeaders: req.rawHeaders }, config.domains, app.prefix)
       using caller = await access.admit(request, res)
       setRequestInfo(req, { user: caller.write.by.user, route: undefined })
-      const operation = operationOf(request, caller.account)
+      const operation = operationOf(request, caller)
       route = operation.name
       setRequestInfo(req, { user: caller.write.by.user, route })
       payload = new Payload(request, res, { ...caller, clock, hashers, sendsContinue })

@@ -1,6 +1,8 @@
 /** Finds the operation of a request, and refuses whatever that operation would otherwise ignore. */
 
-import { CHECKSUM_ALGORITHMS } from '@cluster/interface'
+import { CHECKSUM_ALGORITHMS, ClusterError, type Scope } from '@cluster/interface'
+import { missingScope } from '@cluster/interface/api'
+import type { Caller } from './access.ts'
 import { headerOf } from './checksums.ts'
 import { notImplemented, quoted, S3Error } from './errors.ts'
 import { CONTENT_HEADERS, METADATA_PREFIX } from './object-headers.ts'
@@ -16,6 +18,8 @@ import { checkName, checkVersion, type S3Request } from './request.ts'
 interface Operation {
   readonly name: string
   readonly run: Handler
+  /** Checked before any of the body is read. What depends on the bucket's content is left to the account's view. */
+  readonly scopes: readonly Scope[]
   /** The query parameters and headers that select it among those of its method. */
   readonly when?: readonly string[]
   readonly query?: readonly string[]
@@ -39,73 +43,93 @@ const OPERATIONS: Readonly<Record<string, readonly Operation[]>> = {
     {
       name: 'ListBuckets',
       run: buckets.list,
+      scopes: ['read'],
       query: ['prefix', 'max-buckets', 'continuation-token', 'bucket-region'],
     },
   ],
-  'HEAD bucket': [{ name: 'HeadBucket', run: buckets.head }],
-  'PUT bucket': [{ name: 'CreateBucket', run: buckets.create }],
-  'DELETE bucket': [{ name: 'DeleteBucket', run: buckets.remove }],
-  'POST bucket': [{ name: 'DeleteObjects', run: writes.removeMany, when: ['delete'] }],
+  'HEAD bucket': [{ name: 'HeadBucket', run: buckets.head, scopes: ['read'] }],
+  'PUT bucket': [{ name: 'CreateBucket', run: buckets.create, scopes: ['add'] }],
+  'DELETE bucket': [{ name: 'DeleteBucket', run: buckets.remove, scopes: ['unpin'] }],
+  'POST bucket': [{ name: 'DeleteObjects', run: writes.removeMany, scopes: ['unpin'], when: ['delete'] }],
   'GET bucket': [
-    { name: 'GetBucketLocation', run: buckets.location, when: ['location'] },
-    { name: 'GetBucketVersioning', run: buckets.versioning, when: ['versioning'] },
+    { name: 'GetBucketLocation', run: buckets.location, scopes: ['read'], when: ['location'] },
+    { name: 'GetBucketVersioning', run: buckets.versioning, scopes: ['read'], when: ['versioning'] },
     {
       name: 'ListMultipartUploads',
       run: listings.uploads,
+      scopes: ['read'],
       when: ['uploads'],
       query: [...LISTING, 'max-uploads', 'key-marker', 'upload-id-marker'],
     },
     {
       name: 'ListObjectVersions',
       run: listings.versions,
+      scopes: ['read'],
       when: ['versions'],
       query: [...LISTING, 'max-keys', 'key-marker', 'version-id-marker'],
     },
     {
       name: 'ListObjectsV2',
       run: listings.objectsV2,
+      scopes: ['read'],
       when: ['list-type'],
       query: [...LISTING, 'max-keys', 'continuation-token', 'start-after', 'fetch-owner'],
     },
-    { name: 'ListObjects', run: listings.objects, query: [...LISTING, 'max-keys', 'marker'] },
+    { name: 'ListObjects', run: listings.objects, scopes: ['read'], query: [...LISTING, 'max-keys', 'marker'] },
   ],
-  'HEAD object': [{ name: 'HeadObject', run: reads.get, ...READ }],
+  'HEAD object': [{ name: 'HeadObject', run: reads.get, scopes: ['read'], ...READ }],
   'GET object': [
-    { name: 'ListParts', run: multipart.parts, when: ['uploadId'], query: ['max-parts', 'part-number-marker'] },
+    // The view lets a key list parts with either `read` or `add`.
+    {
+      name: 'ListParts',
+      run: multipart.parts,
+      scopes: [],
+      when: ['uploadId'],
+      query: ['max-parts', 'part-number-marker'],
+    },
     {
       name: 'GetObjectAttributes',
       run: reads.attributes,
+      scopes: ['read'],
       when: ['attributes'],
       query: ['versionId'],
       headers: ['x-amz-object-attributes', 'x-amz-max-parts', 'x-amz-part-number-marker'],
     },
-    { name: 'GetObjectTagging', run: reads.tags, when: ['tagging'], query: ['versionId'] },
-    { name: 'GetObject', run: reads.get, ...READ },
+    { name: 'GetObjectTagging', run: reads.tags, scopes: ['read'], when: ['tagging'], query: ['versionId'] },
+    { name: 'GetObject', run: reads.get, scopes: ['read'], ...READ },
   ],
   'PUT object': [
     {
       name: 'UploadPartCopy',
       run: copies.part,
+      scopes: ['read', 'add'],
       when: ['uploadId', COPY],
       query: ['partNumber'],
       headers: [...SOURCE, `${COPY}-range`],
     },
-    { name: 'UploadPart', run: multipart.putPart, when: ['uploadId'], query: ['partNumber'] },
-    { name: 'CopyObject', run: copies.object, when: [COPY], headers: [...SOURCE, ...CONDITIONS] },
-    { name: 'PutObject', run: writes.put, headers: CONDITIONS },
+    { name: 'UploadPart', run: multipart.putPart, scopes: ['add'], when: ['uploadId'], query: ['partNumber'] },
+    {
+      name: 'CopyObject',
+      run: copies.object,
+      scopes: ['read', 'add'],
+      when: [COPY],
+      headers: [...SOURCE, ...CONDITIONS],
+    },
+    { name: 'PutObject', run: writes.put, scopes: ['add'], headers: CONDITIONS },
   ],
   'POST object': [
-    { name: 'CreateMultipartUpload', run: multipart.begin, when: ['uploads'] },
+    { name: 'CreateMultipartUpload', run: multipart.begin, scopes: ['add'], when: ['uploads'] },
     {
       name: 'CompleteMultipartUpload',
       run: multipart.complete,
+      scopes: ['add'],
       when: ['uploadId'],
       headers: [...CONDITIONS, 'x-amz-mp-object-size'],
     },
   ],
   'DELETE object': [
-    { name: 'AbortMultipartUpload', run: multipart.abort, when: ['uploadId'] },
-    { name: 'DeleteObject', run: writes.remove, query: ['versionId'], headers: ['if-match'] },
+    { name: 'AbortMultipartUpload', run: multipart.abort, scopes: ['add'], when: ['uploadId'] },
+    { name: 'DeleteObject', run: writes.remove, scopes: ['unpin'], query: ['versionId'], headers: ['if-match'] },
   ],
 }
 
@@ -167,7 +191,7 @@ function checkStyle({ query, headers }: S3Request, resource: string): void {
     )
 }
 
-export function operationOf(request: S3Request, account: string): Operation {
+export function operationOf(request: S3Request, { account, scopes }: Pick<Caller, 'account' | 'scopes'>): Operation {
   const { method, name, query, headers } = request
   const resource = name.key !== '' ? 'object' : name.bucket !== '' ? 'bucket' : 'service'
   checkStyle(request, resource)
@@ -178,6 +202,8 @@ export function operationOf(request: S3Request, account: string): Operation {
   if (operation === undefined) throw notImplemented(`this ${method} request for the ${resource}`)
   checkQuery(request, resource, operation)
   checkHeaders(request, operation)
+  const scope = operation.scopes.find((each) => missingScope(each, scopes))
+  if (scope !== undefined) throw new ClusterError('SCOPE_MISSING', { scope })
   for (const header of ['x-amz-expected-bucket-owner', 'x-amz-source-expected-bucket-owner'])
     if ((headers.get(header) || account) !== account)
       throw new S3Error('AccessDenied', `${header} differs from the owner, which is ${quoted(account)}`)

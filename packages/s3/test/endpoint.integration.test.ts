@@ -245,6 +245,23 @@ it('100 Continue is sent only for an upload that the cluster starts to read', as
   expect(await upload()).toEqual([403, false])
 })
 
+it.each([
+  ['PUT', '/photos', {}, 'add'],
+  ['POST', '/photos', { delete: '' }, 'unpin'],
+  ['PUT', '/photos/a', {}, 'add'],
+  ['POST', '/photos/a', { uploadId: '1' }, 'add'],
+])('a key that may only read is refused before its body is read: %s %s %j', async (method, path, query, scope) => {
+  const { open, key } = await startEndpoint()
+  key.scopes = ['read']
+  const { req, response } = await open(method, path, {
+    query,
+    headers: { expect: '100-continue', 'content-length': '1' },
+  })
+  req.on('continue', () => req.end('<'))
+  expect(await response).toMatchObject({ status: 403, text: expect.stringContaining(`the scope &quot;${scope}&quot;`) })
+  expect(req.writableEnded).toBe(false)
+})
+
 it('a key that was just created on another peer works', async () => {
   const { send, key, accounts } = await startEndpoint()
   key.problem = 'unknown'

@@ -142,7 +142,11 @@ it.each([
   [`GET /photos/${'%C3%A9'.repeat(513)}`, {}, 'KeyTooLongError'],
 ])('request %# gets its operation or its refusal', (line, headers, expected) => {
   const [method = '', url = ''] = line.split(' ')
-  const run = () => operationOf(parseRequest({ method, url, rawHeaders: Object.entries(headers).flat() }, []), 'alice')
+  const run = () =>
+    operationOf(parseRequest({ method, url, rawHeaders: Object.entries(headers).flat() }, []), {
+      account: 'alice',
+      scopes: ['admin'],
+    })
   expect(codeOf(run) === 'accepted' ? run().name : codeOf(run)).toBe(expected)
 })
 

@@ -96,12 +96,12 @@ interface Received {
 export async function startEndpoint(clock: Clock = systemClock, settings = {}) {
   const { objects, buckets } = fakeBuckets()
   const listeners = new Set<() => void>()
-  const key = { problem: undefined as 'unknown' | 'revoked' | undefined }
+  const key = { problem: undefined as 'unknown' | 'revoked' | undefined, scopes: token.scopes }
   const accounts: Partial<AccountsApi> = {
     authenticateKey(id) {
       const why = id === credentials.accessKeyId ? key.problem : 'unknown'
       if (why !== undefined) throw new ClusterError('TOKEN_INVALID', { why })
-      return { token, secret: credentials.secretAccessKey }
+      return { token: { ...token, scopes: key.scopes }, secret: credentials.secretAccessKey }
     },
     catchUp: async () => {},
     admit: async () => {},
