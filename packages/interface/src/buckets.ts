@@ -130,6 +130,8 @@ export interface BucketApi {
   /** In the order of their names. */
   list(options?: AbortOptions): Promise<readonly Bucket[]>
   get(bucket: string, options?: AbortOptions): Promise<Bucket>
+  /** Looks only at this peer's copy of the state, which may be behind. It needs no scope and no quorum. */
+  exists(bucket: string, options?: AbortOptions): Promise<boolean>
   /** Does nothing if the bucket exists. */
   create(bucket: string, options?: ChangeOptions): Promise<void>
   /** Throws BUCKET_NOT_EMPTY if it has objects. Its unfinished uploads are aborted. */

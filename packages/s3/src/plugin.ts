@@ -12,7 +12,7 @@ import { S3Error, s3ErrorOf } from './errors.ts'
 import { Payload } from './payload.ts'
 import { parseRequest } from './request.ts'
 import { Responder, writeHead } from './responder.ts'
-import { operationOf } from './routes.ts'
+import { checkStyle, operationOf } from './routes.ts'
 import { type S3Config, s3Section } from './section.ts'
 
 /** Options of the fastify plugin, in addition to fastify's own `prefix`. */
@@ -72,6 +72,7 @@ export const s3: FastifyPluginAsync<S3Options> = async (app, options) => {
       const request = parseRequest({ method, url, rawHeaders: req.rawHeaders }, config.domains, app.prefix)
       using caller = await access.admit(request, res)
       setRequestInfo(req, { user: caller.write.by.user, route: undefined })
+      await checkStyle(request, caller)
       const operation = operationOf(request, caller)
       route = operation.name
       setRequestInfo(req, { user: caller.write.by.user, route })

@@ -1,6 +1,6 @@
-import { domainToASCII } from 'node:url'
 import { isBucketName, KEY_BYTES_MAX, type ObjectName } from '@cluster/interface'
 import { quoted, S3Error } from './errors.ts'
+import { styleOf } from './style.ts'
 
 export type Fields = ReadonlyMap<string, string>
 
@@ -10,6 +10,8 @@ export interface S3Request {
   readonly path: string
   /** `bucket` is empty in a request for the service, and `key` also in one for a bucket. */
   readonly name: ObjectName
+  /** The other buckets that the client may mean, if it has put one into a host that `domains` lacks. */
+  readonly otherBuckets: readonly string[]
   readonly query: Fields
   /** The headers as they were sent, by their lower-case names. Each character of a value is one byte. */
   readonly sentHeaders: Fields
@@ -64,15 +66,6 @@ export function nameInPath(path: string): ObjectName {
   return { bucket, key }
 }
 
-/** The longest domain decides, so that `s3.example.net` is no bucket if both it and `example.net` are listed. */
-function bucketInHost(host: string, domains: readonly string[]): string | undefined {
-  const name = `.${host.toLowerCase().replace(/\.?(:\d+)?$/, '')}`
-  const lengths = domains
-    .map((domain) => `.${domainToASCII(domain)}`)
-    .flatMap((end) => (name.endsWith(end) ? end.length : []))
-  return lengths.length === 0 ? undefined : name.slice(1, -Math.max(...lengths)) || undefined
-}
-
 function parseQuery(search: string): Fields {
   const query = new Map<string, string>()
   for (const [name, value] of new URLSearchParams(search)) {
@@ -113,10 +106,20 @@ export function parseRequest(
   if (!path.startsWith('/')) throw new S3Error('InvalidURI', `the path ${quoted(path)} must start with a slash`)
   const query = parseQuery(search)
   const sentHeaders = parseHeaders(rawHeaders)
-  const bucket = bucketInHost(sentHeaders.get('host') ?? '', domains)
+  const { bucket, candidates } = styleOf(sentHeaders.get('host') ?? '', domains)
   const rest = path.slice(prefix.length)
   const name = bucket === undefined ? nameInPath(rest) : { bucket, key: decodePath(rest.slice(1)) }
-  return { method, path, name, query, sentHeaders, headers: new Map([...headersInQuery(query), ...sentHeaders]) }
+  // An endpoint is often named after its one bucket, as in backup.example.org/backup.
+  const otherBuckets = candidates.filter((each) => each !== name.bucket)
+  return {
+    method,
+    path,
+    name,
+    otherBuckets,
+    query,
+    sentHeaders,
+    headers: new Map([...headersInQuery(query), ...sentHeaders]),
+  }
 }
 
 /** Parses a whole number from `min` to `max`. */

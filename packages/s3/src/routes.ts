@@ -182,24 +182,36 @@ function checkQuery({ method, query }: S3Request, resource: string, { when, quer
   checkVersion(query.get('versionId'))
 }
 
-/** If the bucket is in a host that `domains` lacks, an upload would pass for the creation of a bucket. */
-function checkStyle({ query, headers }: S3Request, resource: string): void {
-  if (resource !== 'object' && /^((Get|Put|Copy|Delete)Object|UploadPart)$/.test(query.get('x-id') ?? ''))
-    throw new S3Error(
-      'InvalidRequest',
-      `the request names no object. If ${quoted(headers.get('host') ?? '')} starts with the bucket, use path-style requests, or add its domain to api.s3.domains`,
-    )
+const namesNo = (what: 'bucket' | 'object', { headers }: S3Request): S3Error =>
+  new S3Error(
+    'InvalidRequest',
+    `the request names no ${what}. If ${quoted(headers.get('host') ?? '')} starts with the bucket, use path-style requests, or add its domain to api.s3.domains`,
+  )
+
+/** If the bucket is in a host that `domains` lacks, the start of the key would pass for the bucket. */
+export async function checkStyle(request: S3Request, { buckets, read }: Caller): Promise<void> {
+  const { name, query, headers, otherBuckets } = request
+  for (const bucket of otherBuckets)
+    if (await buckets.exists(bucket, read))
+      throw new S3Error(
+        'InvalidRequest',
+        `the host ${quoted(headers.get('host') ?? '')} starts with the bucket ${quoted(bucket)}. If the client has put it there, use path-style requests, or add the rest of the host to api.s3.domains. If the endpoint has this name, add the whole host`,
+      )
+  if (name.key === '' && /^((Get|Put|Copy|Delete)Object|UploadPart)$/.test(query.get('x-id') ?? ''))
+    throw namesNo('object', request)
 }
 
 export function operationOf(request: S3Request, { account, scopes }: Pick<Caller, 'account' | 'scopes'>): Operation {
   const { method, name, query, headers } = request
   const resource = name.key !== '' ? 'object' : name.bucket !== '' ? 'bucket' : 'service'
-  checkStyle(request, resource)
   if (resource !== 'service') checkName(name)
   const operation = OPERATIONS[`${method} ${resource}`]?.find(({ when = [] }) =>
     when.every((selector) => (selector === COPY ? headers : query).has(selector)),
   )
-  if (operation === undefined) throw notImplemented(`this ${method} request for the ${resource}`)
+  if (operation === undefined)
+    throw resource === 'service'
+      ? namesNo('bucket', request)
+      : notImplemented(`this ${method} request for the ${resource}`)
   checkQuery(request, resource, operation)
   checkHeaders(request, operation)
   const scope = operation.scopes.find((each) => missingScope(each, scopes))

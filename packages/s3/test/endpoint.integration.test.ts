@@ -300,6 +300,33 @@ it('a bucket may be named in the host, under the domains of the latest configura
   expect([...objects.values()]).toMatchObject(['one/a', 'two/a', 'three/a'].map((key) => ({ bucket: 'photos', key })))
 })
 
+it.each([
+  ['PUT', 'app.s3.example.net', '/photos/cat.jpg'],
+  ['PUT', 'App.s3.example.net.:9099', '/done.flag'],
+  ['DELETE', 'my.files.example.net', '/photos'],
+  ['GET', 'app.example.net', '/'],
+  ['PUT', 'new.example.net', '/'],
+  ['PUT', 'new.example.net', '/cat.jpg', { 'x-id': 'PutObject' }],
+])(
+  'a bucket in a host that is not listed is not taken for another: %s %s%s',
+  async (method, host, path, query = {}) => {
+    const { send, objects } = await startEndpoint()
+    const { code, text } = await send(method, path, { headers: { host }, query })
+    expect([code, text]).toEqual(['InvalidRequest', expect.stringMatching(/path-style.*api\.s3\.domains/)])
+    expect(objects.size).toBe(0)
+  },
+)
+
+it.each([
+  ['names no bucket', 'storage.example.net', []],
+  ['names the same bucket', 'photos.example.net', []],
+  ['is listed', 'app.example.net', ['app.example.net']],
+])('the path has the bucket if the host %s', async (_why, host, domains) => {
+  const { send, objects } = await startEndpoint(systemClock, { domains })
+  await send('PUT', '/photos/a', { headers: { host }, body: 'a' })
+  expect([...objects.values()]).toMatchObject([{ bucket: 'photos', key: 'a' }])
+})
+
 it('a page may upload only once its method is allowed', async () => {
   const { send, server } = await startEndpoint()
   const headers = { origin: 'https://app.example', 'access-control-request-method': 'PUT' }

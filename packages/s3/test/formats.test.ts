@@ -135,7 +135,6 @@ it.each([
   ['DELETE /photos/a?tagging', {}, 'NotImplemented'],
   ['DELETE /photos/a?versionId=7', {}, 'NotImplemented'],
   ['POST /photos', {}, 'NotImplemented'],
-  ['PUT /cat.jpg?x-id=PutObject', { host: 'photos.unlisted.example' }, 'InvalidRequest'],
   ['GET /photos/a', { 'x-amz-expected-bucket-owner': 'bob' }, 'AccessDenied'],
   ['GET //a', {}, 'InvalidBucketName'],
   ['GET /photos/%ff', {}, 'InvalidURI'],

@@ -50,6 +50,7 @@ export const signer = new SignatureV4({
 function fakeBuckets() {
   const objects = new Map<string, StoredObject & { readonly bytes: Buffer; readonly by: Requester | undefined }>()
   const buckets: Partial<BucketApi> = {
+    exists: async (bucket) => ['photos', 'app', 'my.files'].includes(bucket),
     async put(name, { chunks, digests }, { headers = {}, by } = {}) {
       const bytes = Buffer.concat(await Array.fromAsync(chunks))
       const object = { ...name, ...digests(), cid: CID, size: bytes.length, modifiedAt: 1_500, headers, bytes, by }

@@ -30,7 +30,7 @@ export function accountBuckets(requests: AccountRequests, running: RunningBytes)
   }
 }
 
-function buckets(entries: Entries): Pick<BucketApi, 'list' | 'get' | 'create' | 'remove'> {
+function buckets(entries: Entries): Pick<BucketApi, 'list' | 'get' | 'exists' | 'create' | 'remove'> {
   const { requests, deps, account } = entries
   return {
     async list(options = {}) {
@@ -40,6 +40,10 @@ function buckets(entries: Entries): Pick<BucketApi, 'list' | 'get' | 'create' | 
     async get(bucket, options = {}) {
       await entries.beginRead('read', options)
       return entries.bucket(bucket)
+    },
+    async exists(bucket, options = {}) {
+      await requests.ready(options)
+      return deps.store.tables.bucket(account, bucket) !== undefined
     },
     async create(bucket, options = {}) {
       await requests.begin(['add'], options)

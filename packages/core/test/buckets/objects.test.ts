@@ -144,6 +144,7 @@ it('each method needs its scope, and an overwrite also needs unpin', async () =>
       expect(result).toMatchObject({ reason: refused('SCOPE_MISSING', { scope }) })
   }
   await expect(run(via(0, ['unpin']).upload(upload))).rejects.toMatchObject(refused('SCOPE_MISSING'))
+  expect(await run(Promise.all([BUCKET, 'other'].map((name) => via(0, []).exists(name))))).toEqual([true, false])
   expect(await run(via(0, ['add']).parts(upload, { after: 0, limit: 10 }))).toHaveLength(1)
   await run(via(0, ['add']).put(named('b'), bodyOf('new')))
   expect([`${await get('a')}`, `${await get('b')}`]).toEqual(['old', 'new'])
