@@ -71,11 +71,13 @@ export function createDigester(hashers: Hashers, algorithm: Algorithm | undefine
 
 export const headerOf = (algorithm: Algorithm): string => `x-amz-checksum-${algorithm.toLowerCase()}`
 
+export const CHOOSE_CHECKSUM = `Set the client's checksum algorithm, such as --checksum-algorithm in the AWS CLI, to one of ${CHECKSUM_ALGORITHMS.join(', ')}`
+
 /** The algorithm that a header names. */
 export function algorithmIn(headers: Fields, name: string): Algorithm | undefined {
   const text = headers.get(name)
   const algorithm = CHECKSUM_ALGORITHMS.find((each) => each === text?.toUpperCase())
-  if (text && algorithm === undefined) throw notImplemented(`the checksum algorithm ${quoted(text)}`)
+  if (text && algorithm === undefined) throw notImplemented(`the checksum algorithm ${quoted(text)}`, CHOOSE_CHECKSUM)
   return algorithm
 }
 
@@ -84,7 +86,7 @@ export function claimedAlgorithm(headers: Fields): Algorithm | undefined {
   const trailer = headers.get('x-amz-trailer')?.toLowerCase()
   const claimed = CHECKSUM_ALGORITHMS.filter((each) => headers.has(headerOf(each)) || headerOf(each) === trailer)
   if (trailer !== undefined && !claimed.some((each) => headerOf(each) === trailer))
-    throw notImplemented(`the trailer ${quoted(trailer)}`)
+    throw notImplemented(`the trailer ${quoted(trailer)}`, CHOOSE_CHECKSUM)
   if (claimed.length > 1) throw new S3Error('InvalidRequest', `send one checksum, not ${claimed.join(' and ')}`)
   return claimed[0]
 }

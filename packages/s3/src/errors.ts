@@ -29,9 +29,20 @@ const STATUS = {
   QuotaExceeded: 403,
   RequestTimeTooSkewed: 403,
   SignatureDoesNotMatch: 403,
+  NoSuchAnnotation: 404,
   NoSuchBucket: 404,
+  NoSuchBucketPolicy: 404,
+  NoSuchConfiguration: 404,
+  NoSuchCORSConfiguration: 404,
   NoSuchKey: 404,
+  NoSuchLifecycleConfiguration: 404,
+  NoSuchPublicAccessBlockConfiguration: 404,
+  NoSuchTagSet: 404,
   NoSuchUpload: 404,
+  NoSuchWebsiteConfiguration: 404,
+  ObjectLockConfigurationNotFoundError: 404,
+  ReplicationConfigurationNotFoundError: 404,
+  ServerSideEncryptionConfigurationNotFoundError: 404,
   BucketNotEmpty: 409,
   MissingContentLength: 411,
   PreconditionFailed: 412,
@@ -68,8 +79,8 @@ export class S3Error extends Error {
 /** Shows a client's text in a message. */
 export const quoted = (text: string): string => JSON.stringify(text.length > 200 ? `${text.slice(0, 200)}…` : text)
 
-export const notImplemented = (what: string): S3Error =>
-  new S3Error('NotImplemented', `${what} is not implemented, so the request had no effect. Leave it out`)
+export const notImplemented = (what: string, fix = "Remove the client's setting or step that asks for it"): S3Error =>
+  new S3Error('NotImplemented', `${what} is not implemented, so the request had no effect. ${fix}`)
 
 const CODES: Partial<Record<ErrorCode, S3Code>> = {
   BUCKET_NOT_FOUND: 'NoSuchBucket',

@@ -1,19 +1,10 @@
 import { isUtf8 } from 'node:buffer'
 import type { ObjectHeaders } from '@cluster/interface'
 import { quoted, S3Error } from './errors.ts'
-import { type Fields, fromHeaderBytes, toHeaderBytes } from './request.ts'
+import { CONTENT_HEADERS, type Fields, fromHeaderBytes, toHeaderBytes } from './request.ts'
 
-export const METADATA_PREFIX = 'x-amz-meta-'
+const METADATA_PREFIX = 'x-amz-meta-'
 export const CID_HEADER = `${METADATA_PREFIX}cid`
-/** The headers that an object keeps besides its metadata. A read can override each with `response-NAME`. */
-export const CONTENT_HEADERS = [
-  'cache-control',
-  'content-disposition',
-  'content-encoding',
-  'content-language',
-  'content-type',
-  'expires',
-]
 
 /** S3's limits. Both count the bytes of names and values, but the first not the prefix of the names. */
 const METADATA_BYTES_MAX = 2_048

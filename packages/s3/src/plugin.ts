@@ -85,7 +85,7 @@ export const s3: FastifyPluginAsync<S3Options> = async (app, options) => {
         keepAlive: () => responder.keepAlive(),
       })
       // A read catches up with the log, which may have brought the revocation of the key.
-      if (method === 'GET' || method === 'HEAD') caller.read.signal.throwIfAborted()
+      if (request.isRead) caller.read.signal.throwIfAborted()
       await responder.send(answer)
     } catch (err) {
       if (res.destroyed) return

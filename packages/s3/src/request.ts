@@ -4,8 +4,19 @@ import { styleOf } from './style.ts'
 
 export type Fields = ReadonlyMap<string, string>
 
+/** The headers that an object keeps besides its metadata. A read can override each with `response-NAME`. */
+export const CONTENT_HEADERS = [
+  'cache-control',
+  'content-disposition',
+  'content-encoding',
+  'content-language',
+  'content-type',
+  'expires',
+]
+
 export interface S3Request {
   readonly method: string
+  readonly isRead: boolean
   /** As it was sent, with percent escapes. */
   readonly path: string
   /** `bucket` is empty in a request for the service, and `key` also in one for a bucket. */
@@ -15,7 +26,7 @@ export interface S3Request {
   readonly query: Fields
   /** The headers as they were sent, by their lower-case names. Each character of a value is one byte. */
   readonly sentHeaders: Fields
-  /** The same, with the `x-amz-*` headers that a presigned URL has moved into its query. */
+  /** The same, with the headers that a presigned URL has moved into its query. */
   readonly headers: Fields
 }
 
@@ -89,10 +100,14 @@ function parseHeaders(raw: readonly string[]): Fields {
 /** The SDK for JavaScript presigns every upload with the CRC of no bytes, since it does not know the body. */
 const isPlaceholder = (name: string, value: string): boolean => name === 'x-amz-checksum-crc32' && value === 'AAAAAA=='
 
+/** Whether a parameter of the query stands for a header. */
+export const isHoisted = (name: string): boolean =>
+  /^(x-amz-|content-md5$)/i.test(name) || CONTENT_HEADERS.includes(name.toLowerCase())
+
 function headersInQuery(query: Fields): [string, string][] {
   return [...query]
     .map(([name, value]): [string, string] => [name.toLowerCase(), value])
-    .filter(([name, value]) => name.startsWith('x-amz-') && !isPlaceholder(name, value))
+    .filter(([name, value]) => isHoisted(name) && !isPlaceholder(name, value))
     .map(([name, value]) => [name, toHeaderBytes(value)])
 }
 
@@ -111,14 +126,17 @@ export function parseRequest(
   const name = bucket === undefined ? nameInPath(rest) : { bucket, key: decodePath(rest.slice(1)) }
   // An endpoint is often named after its one bucket, as in backup.example.org/backup.
   const otherBuckets = candidates.filter((each) => each !== name.bucket)
+  // The query wins, since it is signed. The holder of a presigned URL can send any Content-Type.
+  const headers = new Map([...sentHeaders, ...headersInQuery(query)])
   return {
     method,
+    isRead: method === 'GET' || method === 'HEAD',
     path,
     name,
     otherBuckets,
     query,
     sentHeaders,
-    headers: new Map([...headersInQuery(query), ...sentHeaders]),
+    headers,
   }
 }
 

@@ -1,41 +1,25 @@
-/** Finds the operation of a request, and refuses whatever that operation would otherwise ignore. */
+/** Finds the operation of a request, and refuses a request that could be taken for another. */
 
-import { CHECKSUM_ALGORITHMS, ClusterError, type Scope } from '@cluster/interface'
+import { ClusterError } from '@cluster/interface'
 import { missingScope } from '@cluster/interface/api'
 import type { Caller } from './access.ts'
-import { headerOf } from './checksums.ts'
 import { notImplemented, quoted, S3Error } from './errors.ts'
-import { CONTENT_HEADERS, METADATA_PREFIX } from './object-headers.ts'
 import * as buckets from './operations/buckets.ts'
-import type { Handler } from './operations/call.ts'
+import type { Operation } from './operations/call.ts'
 import * as copies from './operations/copies.ts'
 import * as listings from './operations/listings.ts'
 import * as multipart from './operations/multipart.ts'
 import * as reads from './operations/reads.ts'
+import * as settings from './operations/settings.ts'
 import * as writes from './operations/writes.ts'
-import { checkName, checkVersion, type S3Request } from './request.ts'
-
-interface Operation {
-  readonly name: string
-  readonly run: Handler
-  /** Checked before any of the body is read. What depends on the bucket's content is left to the account's view. */
-  readonly scopes: readonly Scope[]
-  /** The query parameters and headers that select it among those of its method. */
-  readonly when?: readonly string[]
-  readonly query?: readonly string[]
-  /** The conditions and the `x-amz-*` headers that it honours, besides the common ones. */
-  readonly headers?: readonly string[]
-}
+import { checkPromises } from './promises.ts'
+import { CONTENT_HEADERS, checkName, checkVersion, isHoisted, type S3Request } from './request.ts'
 
 const CONDITIONS = ['if-match', 'if-none-match']
-const READ_CONDITIONS = [...CONDITIONS, 'if-modified-since', 'if-unmodified-since']
 const COPY = 'x-amz-copy-source'
-const SOURCE = [...READ_CONDITIONS.map((name) => `${COPY}-${name}`), 'x-amz-source-expected-bucket-owner']
+const SOURCE = [...CONDITIONS, 'if-modified-since', 'if-unmodified-since'].map((name) => `${COPY}-${name}`)
 const LISTING = ['prefix', 'delimiter', 'encoding-type']
-const READ = {
-  query: ['versionId', 'partNumber', ...CONTENT_HEADERS.map((name) => `response-${name}`)],
-  headers: [...READ_CONDITIONS, 'if-range'],
-}
+const READ = ['versionId', 'partNumber', ...CONTENT_HEADERS.map((name) => `response-${name}`)]
 
 /** By method and kind of resource. The first operation that a request selects is the one. */
 const OPERATIONS: Readonly<Record<string, readonly Operation[]>> = {
@@ -48,12 +32,12 @@ const OPERATIONS: Readonly<Record<string, readonly Operation[]>> = {
     },
   ],
   'HEAD bucket': [{ name: 'HeadBucket', run: buckets.head, scopes: ['read'] }],
-  'PUT bucket': [{ name: 'CreateBucket', run: buckets.create, scopes: ['add'] }],
-  'DELETE bucket': [{ name: 'DeleteBucket', run: buckets.remove, scopes: ['unpin'] }],
+  'PUT bucket': [settings.putBucketAcl, { name: 'CreateBucket', run: buckets.create, scopes: ['add'] }],
+  'DELETE bucket': [...settings.bucketDeletions, { name: 'DeleteBucket', run: buckets.remove, scopes: ['unpin'] }],
   'POST bucket': [{ name: 'DeleteObjects', run: writes.removeMany, scopes: ['unpin'], when: ['delete'] }],
   'GET bucket': [
     { name: 'GetBucketLocation', run: buckets.location, scopes: ['read'], when: ['location'] },
-    { name: 'GetBucketVersioning', run: buckets.versioning, scopes: ['read'], when: ['versioning'] },
+    ...settings.bucketReads,
     {
       name: 'ListMultipartUploads',
       run: listings.uploads,
@@ -77,7 +61,7 @@ const OPERATIONS: Readonly<Record<string, readonly Operation[]>> = {
     },
     { name: 'ListObjects', run: listings.objects, scopes: ['read'], query: [...LISTING, 'max-keys', 'marker'] },
   ],
-  'HEAD object': [{ name: 'HeadObject', run: reads.get, scopes: ['read'], ...READ }],
+  'HEAD object': [{ name: 'HeadObject', run: reads.get, scopes: ['read'], query: READ }],
   'GET object': [
     // The view lets a key list parts with either `read` or `add`.
     {
@@ -93,12 +77,12 @@ const OPERATIONS: Readonly<Record<string, readonly Operation[]>> = {
       scopes: ['read'],
       when: ['attributes'],
       query: ['versionId'],
-      headers: ['x-amz-object-attributes', 'x-amz-max-parts', 'x-amz-part-number-marker'],
     },
-    { name: 'GetObjectTagging', run: reads.tags, scopes: ['read'], when: ['tagging'], query: ['versionId'] },
-    { name: 'GetObject', run: reads.get, scopes: ['read'], ...READ },
+    ...settings.objectReads,
+    { name: 'GetObject', run: reads.get, scopes: ['read'], query: READ },
   ],
   'PUT object': [
+    settings.putObjectAcl,
     {
       name: 'UploadPartCopy',
       run: copies.part,
@@ -124,62 +108,14 @@ const OPERATIONS: Readonly<Record<string, readonly Operation[]>> = {
       run: multipart.complete,
       scopes: ['add'],
       when: ['uploadId'],
-      headers: [...CONDITIONS, 'x-amz-mp-object-size'],
+      headers: CONDITIONS,
     },
   ],
   'DELETE object': [
+    settings.deleteObjectTagging,
     { name: 'AbortMultipartUpload', run: multipart.abort, scopes: ['add'], when: ['uploadId'] },
     { name: 'DeleteObject', run: writes.remove, scopes: ['unpin'], query: ['versionId'], headers: ['if-match'] },
   ],
-}
-
-/** Headers that any request may have. Clients repeat some of an object's on each of its parts. */
-const COMMON_HEADERS: ReadonlySet<string> = new Set([
-  ...['algorithm', 'credential', 'date', 'expires', 'signature', 'signedheaders'].map((name) => `x-amz-${name}`),
-  ...['algorithm', 'mode', 'type'].map((name) => `x-amz-checksum-${name}`),
-  ...CHECKSUM_ALGORITHMS.map(headerOf),
-  'x-amz-content-sha256',
-  'x-amz-decoded-content-length',
-  'x-amz-expected-bucket-owner',
-  'x-amz-metadata-directive',
-  'x-amz-sdk-checksum-algorithm',
-  'x-amz-trailer',
-  // These describe the client, or offer something that a server need not take up.
-  'x-amz-api-version',
-  'x-amz-bypass-governance-retention',
-  'x-amz-optional-object-attributes',
-  'x-amz-request-payer',
-  'x-amz-te',
-  'x-amz-user-agent',
-])
-
-/** The values that ask for what the cluster does anyway. */
-const TRUE_VALUES: ReadonlyMap<string, readonly string[]> = new Map([
-  ['x-amz-acl', ['private', 'bucket-owner-full-control', 'bucket-owner-read']],
-  ['x-amz-bucket-object-lock-enabled', ['false']],
-  ['x-amz-object-lock-legal-hold', ['off']],
-  ['x-amz-object-ownership', ['bucketownerenforced']],
-  ['x-amz-storage-class', ['standard']],
-  ['x-amz-tagging-directive', ['copy', 'replace']],
-])
-
-function checkHeaders({ method, headers }: S3Request, { name: operation, when, headers: own }: Operation): void {
-  // A read is still right if it ignores a condition.
-  const asking = method === 'GET' || method === 'HEAD' ? /^x-amz-/ : /^(x-amz-|if-|content-range$)/
-  for (const [name, value] of headers) {
-    if (!asking.test(name) || value === '' || COMMON_HEADERS.has(name) || name.startsWith(METADATA_PREFIX)) continue
-    if (when?.includes(name) || own?.includes(name)) continue
-    const values = TRUE_VALUES.get(name)
-    if (values === undefined) throw notImplemented(`the header ${quoted(name)} of ${operation}`)
-    if (!values.includes(value.toLowerCase())) throw notImplemented(`${name}: ${quoted(value)}`)
-  }
-}
-
-function checkQuery({ method, query }: S3Request, resource: string, { when, query: own }: Operation): void {
-  // S3 leaves names that start with `x-` to clients. Those with `x-amz-` count as headers.
-  const unknown = query.keys().find((name) => !/^x-/i.test(name) && !when?.includes(name) && !own?.includes(name))
-  if (unknown !== undefined) throw notImplemented(`the parameter ${quoted(unknown)} in a ${method} of the ${resource}`)
-  checkVersion(query.get('versionId'))
 }
 
 const namesNo = (what: 'bucket' | 'object', { headers }: S3Request): S3Error =>
@@ -201,19 +137,37 @@ export async function checkStyle(request: S3Request, { buckets, read }: Caller):
     throw namesNo('object', request)
 }
 
+const PARAMETERS: ReadonlySet<string> = new Set(
+  Object.values(OPERATIONS).flatMap((all) => all.flatMap(({ when = [], query = [] }) => [...when, ...query])),
+)
+
+/**
+ * Returns a parameter that may select an action other than `operation`. In a write, any unknown one may, and a mistake
+ * would destroy data. A read ignores hints, which unlike subresources have a value, and belong to no other kind of request.
+ */
+function strangerIn({ isRead, query }: S3Request, operation: Operation, siblings: readonly Operation[]) {
+  const isOwn = (name: string) => operation.when?.includes(name) || operation.query?.includes(name)
+  const isHint = (name: string) =>
+    siblings.some((each) => each.query?.includes(name)) || (query.get(name) !== '' && !PARAMETERS.has(name))
+  // S3 leaves names that start with `x-` to clients.
+  return query.keys().find((name) => !(/^x-/i.test(name) || isHoisted(name) || isOwn(name) || (isRead && isHint(name))))
+}
+
 export function operationOf(request: S3Request, { account, scopes }: Pick<Caller, 'account' | 'scopes'>): Operation {
   const { method, name, query, headers } = request
   const resource = name.key !== '' ? 'object' : name.bucket !== '' ? 'bucket' : 'service'
   if (resource !== 'service') checkName(name)
-  const operation = OPERATIONS[`${method} ${resource}`]?.find(({ when = [] }) =>
+  const refusal = (what: string) =>
+    resource === 'service' ? namesNo('bucket', request) : notImplemented(`${what} for the ${resource}`)
+  const siblings = OPERATIONS[`${method} ${resource}`] ?? []
+  const operation = siblings.find(({ when = [] }) =>
     when.every((selector) => (selector === COPY ? headers : query).has(selector)),
   )
-  if (operation === undefined)
-    throw resource === 'service'
-      ? namesNo('bucket', request)
-      : notImplemented(`this ${method} request for the ${resource}`)
-  checkQuery(request, resource, operation)
-  checkHeaders(request, operation)
+  if (operation === undefined) throw refusal(`this ${method} request`)
+  const stranger = strangerIn(request, operation, siblings)
+  if (stranger !== undefined) throw refusal(`a ${method} with the parameter ${quoted(stranger)}`)
+  checkVersion(query.get('versionId'))
+  checkPromises(request, operation.name, operation.headers)
   const scope = operation.scopes.find((each) => missingScope(each, scopes))
   if (scope !== undefined) throw new ClusterError('SCOPE_MISSING', { scope })
   for (const header of ['x-amz-expected-bucket-owner', 'x-amz-source-expected-bucket-owner'])

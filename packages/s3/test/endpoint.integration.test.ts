@@ -83,6 +83,18 @@ it('presigned URLs write and read, and a stored page is sandboxed', async () => 
   })
 })
 
+it('the headers in the query of an upload count, whichever headers come with it', async () => {
+  const { send } = await startEndpoint()
+  const query = { 'Content-Type': 'image/png', 'Cache-Control': 'no-store', 'Content-MD5': hash('md5', 'a', 'base64') }
+  const changed = { 'content-type': 'text/html', 'content-md5': hash('md5', 'b', 'base64') }
+  expect((await send('PUT', '/photos/a', { query, changed, body: 'b' })).code).toBe('BadDigest')
+  await send('PUT', '/photos/a', { query, changed, body: 'a' })
+  expect(await send('GET', '/photos/a')).toMatchObject({
+    text: 'a',
+    headers: { 'content-type': 'image/png', 'cache-control': 'no-store' },
+  })
+})
+
 it.each([
   ['bytes=2-4', 206, '234'],
   ['bytes=8-99', 206, '89'],
@@ -300,7 +312,7 @@ it('a bucket may be named in the host, under the domains of the latest configura
   expect([...objects.values()]).toMatchObject(['one/a', 'two/a', 'three/a'].map((key) => ({ bucket: 'photos', key })))
 })
 
-it.each([
+it.each<[string, string, string, Record<string, string>?]>([
   ['PUT', 'app.s3.example.net', '/photos/cat.jpg'],
   ['PUT', 'App.s3.example.net.:9099', '/done.flag'],
   ['DELETE', 'my.files.example.net', '/photos'],

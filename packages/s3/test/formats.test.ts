@@ -7,8 +7,7 @@ import { notModifiedBy } from '../src/conditions.ts'
 import { S3Error, s3ErrorOf } from '../src/errors.ts'
 import { headersToSend, headersToStore } from '../src/object-headers.ts'
 import { chooseParts, listedPartsIn } from '../src/operations/completion.ts'
-import { parseRequest, toHeaderBytes } from '../src/request.ts'
-import { operationOf } from '../src/routes.ts'
+import { toHeaderBytes } from '../src/request.ts'
 import { decodeXml, encodeXml, fieldsOf } from '../src/xml.ts'
 
 const hashers = await loadHashers()
@@ -115,38 +114,6 @@ it.each([
 ])('the conditions %j of a read give %s', (headers, expected) => {
   const run = () => notModifiedBy({ key: 'k', cid: '', size: 0, etag: 'e', modifiedAt: 1_999 }, fields(headers))
   expect(codeOf(run) === 'accepted' ? run() : codeOf(run)).toBe(expected)
-})
-
-it.each([
-  ['PUT /photos/a?x-id=PutObject', { 'x-amz-acl': 'private', 'x-amz-storage-class': 'STANDARD' }, 'PutObject'],
-  ['PUT /photos/a?uploadId=1&partNumber=1', { 'x-amz-copy-source': 'photos/b' }, 'UploadPartCopy'],
-  ['GET /photos/?list-type=2', {}, 'ListObjectsV2'],
-  ['PUT /photos/a', { 'x-amz-acl': 'public-read' }, 'NotImplemented'],
-  ['PUT /photos/a?X-Amz-Acl=public-read', {}, 'NotImplemented'],
-  ['PUT /photos/a', { 'x-amz-server-side-encryption': 'AES256' }, 'NotImplemented'],
-  ['PUT /photos/a', { 'x-amz-write-offset-bytes': '5' }, 'NotImplemented'],
-  ['PUT /photos/a', { 'x-amz-tagging': 'a=b' }, 'NotImplemented'],
-  ['PUT /photos/a', { 'if-unmodified-since': 'Thu, 01 Jan 1970 00:00:00 GMT' }, 'NotImplemented'],
-  ['PUT /photos/a', { 'content-range': 'bytes 5-9/10' }, 'NotImplemented'],
-  ['PUT /photos/a?partNumber=1', {}, 'NotImplemented'],
-  ['PUT /photos/a?acl', {}, 'NotImplemented'],
-  ['PUT /photos?versioning', {}, 'NotImplemented'],
-  ['DELETE /photos?lifecycle', {}, 'NotImplemented'],
-  ['DELETE /photos/a?tagging', {}, 'NotImplemented'],
-  ['DELETE /photos/a?versionId=7', {}, 'NotImplemented'],
-  ['POST /photos', {}, 'NotImplemented'],
-  ['GET /photos/a', { 'x-amz-expected-bucket-owner': 'bob' }, 'AccessDenied'],
-  ['GET //a', {}, 'InvalidBucketName'],
-  ['GET /photos/%ff', {}, 'InvalidURI'],
-  [`GET /photos/${'%C3%A9'.repeat(513)}`, {}, 'KeyTooLongError'],
-])('request %# gets its operation or its refusal', (line, headers, expected) => {
-  const [method = '', url = ''] = line.split(' ')
-  const run = () =>
-    operationOf(parseRequest({ method, url, rawHeaders: Object.entries(headers).flat() }, []), {
-      account: 'alice',
-      scopes: ['admin'],
-    })
-  expect(codeOf(run) === 'accepted' ? run().name : codeOf(run)).toBe(expected)
 })
 
 describe('the completion of an upload', () => {

@@ -5,6 +5,7 @@ import {
   type AccessToken,
   type AccountsApi,
   type AccountView,
+  type Bucket,
   type BucketApi,
   type Clock,
   ClusterError,
@@ -51,6 +52,10 @@ function fakeBuckets() {
   const objects = new Map<string, StoredObject & { readonly bytes: Buffer; readonly by: Requester | undefined }>()
   const buckets: Partial<BucketApi> = {
     exists: async (bucket) => ['photos', 'app', 'my.files'].includes(bucket),
+    async get(bucket) {
+      if (bucket !== 'photos') throw new ClusterError('BUCKET_NOT_FOUND', { bucket })
+      return { name: bucket } as Bucket
+    },
     async put(name, { chunks, digests }, { headers = {}, by } = {}) {
       const bytes = Buffer.concat(await Array.fromAsync(chunks))
       const object = { ...name, ...digests(), cid: CID, size: bytes.length, modifiedAt: 1_500, headers, bytes, by }
@@ -119,6 +124,7 @@ export async function startEndpoint(clock: Clock = systemClock, settings = {}) {
   )
   await server.start()
   const port = Number(server.addresses[0]?.split('/').at(-1))
+  const url = `http://127.0.0.1:${port}`
   const clients: S3Client[] = []
   onTestFinished(async () => {
     for (const each of clients) each.destroy()
@@ -126,8 +132,7 @@ export async function startEndpoint(clock: Clock = systemClock, settings = {}) {
   })
 
   const clientWith = (config: S3ClientConfig = {}) => {
-    const endpoint = `http://127.0.0.1:${port}`
-    const client = new S3Client({ endpoint, region: 'mars-1', credentials, maxAttempts: 1, ...config })
+    const client = new S3Client({ endpoint: url, region: 'mars-1', credentials, maxAttempts: 1, ...config })
     clients.push(client)
     return client
   }
@@ -164,5 +169,5 @@ export async function startEndpoint(clock: Clock = systemClock, settings = {}) {
     key.problem = 'revoked'
     for (const listener of listeners) listener()
   }
-  return { api, server, objects, buckets, accounts, key, revoke, client: clientWith(), clientWith, open, send }
+  return { api, server, url, objects, buckets, accounts, key, revoke, client: clientWith(), clientWith, open, send }
 }

@@ -42,9 +42,3 @@ export const location: Handler = async ({ buckets, name, read, signature: { regi
   await buckets.get(name.bucket, read)
   return { xml: ['LocationConstraint', { '#text': region === 'us-east-1' ? '' : region }] }
 }
-
-/** An empty configuration says that versioning has never been enabled. */
-export const versioning: Handler = async ({ buckets, name, read }) => {
-  await buckets.get(name.bucket, read)
-  return { xml: ['VersioningConfiguration', {}] }
-}

@@ -1,4 +1,4 @@
-import { PAGE_MAX } from '@cluster/interface'
+import { PAGE_MAX, type Scope } from '@cluster/interface'
 import type { Caller } from '../access.ts'
 import type { Hashers } from '../checksums.ts'
 import { wholeSeconds } from '../conditions.ts'
@@ -15,6 +15,19 @@ export interface Call extends S3Request, Caller {
 }
 
 export type Handler = (call: Call) => Promise<Answer>
+
+export interface Operation {
+  /** As in S3's API. */
+  readonly name: string
+  readonly run: Handler
+  /** Checked before any of the body is read. What depends on the bucket's content is left to the account's view. */
+  readonly scopes: readonly Scope[]
+  /** The query parameters and headers that select it among those of its method. */
+  readonly when?: readonly string[]
+  readonly query?: readonly string[]
+  /** The conditions and ranges that a write honours. Any other is refused. */
+  readonly headers?: readonly string[]
+}
 
 export const ownerOf = ({ account }: Call) => ({ ID: account, DisplayName: account })
 

@@ -116,9 +116,3 @@ export const attributes: Handler = async ({ buckets, name, headers, read }) => {
   const fields = Object.fromEntries(Object.entries(all).filter(([field]) => wanted.includes(field)))
   return { headers: { 'last-modified': lastModifiedOf(object) }, xml: ['GetObjectAttributesResponse', fields] }
 }
-
-/** No object has tags. The AWS CLI asks for them before it copies a large one. */
-export const tags: Handler = async ({ buckets, name, read }) => {
-  await buckets.object(name, read)
-  return { xml: ['Tagging', { TagSet: '' }] }
-}
