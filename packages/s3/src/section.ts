@@ -15,7 +15,8 @@ export const s3Section = z.strictObject({
     .prefault(['localhost'])
     .describe(
       'Domains under which clients may name a bucket in the host, as `BUCKET.DOMAIN`. Each needs wildcard DNS records. ' +
-        'On any other host, the bucket is the first part of the path.',
+        'On such a domain itself, and on any other host, the bucket is the first part of the path. ' +
+        "List the endpoint's host if it starts with the name of a bucket.",
     ),
   ssl_cert_file: shape.ssl_cert_file,
   ssl_key_file: shape.ssl_key_file,
