@@ -246,9 +246,9 @@ export async function verifySignature(
   // The library caches the key.
   const key = await getSigningKey(Hmac, { accessKeyId, secretAccessKey: secret }, date.slice(0, 8), region, 's3')
   const chain = new SignatureChain(key, signature)
-  const sent = Object.fromEntries(
-    [...signature.signedHeaders].map((name) => [name, request.sentHeaders.get(name) ?? '']),
-  )
+  // Version 2 of the SDK for JavaScript still lists the headers that it has moved into the query.
+  const signedValue = (name: string) => request.sentHeaders.get(name) ?? request.headers.get(name) ?? ''
+  const sent = Object.fromEntries([...signature.signedHeaders].map((name) => [name, signedValue(name)]))
   const canonicalPath = encodePath(decodePath(request.path))
   // Some clients sign the path as they send it, and some proxies change its escapes. Both forms name the same object.
   for (const headers of [sent, ...withFormerEncodings(sent)])

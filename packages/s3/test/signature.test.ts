@@ -72,6 +72,24 @@ describe('a signed request', () => {
     expect(await codeOf(verify(withHeader('x-amz-copy-source', 'photos/private')))).toBe('AccessDenied')
   })
 
+  it('may have a signed header only in its query, as version 2 of the SDK for JavaScript sends it', async () => {
+    const moved = { 'Cache-Control': 'no-store', 'x-amz-acl': 'private' }
+    const plain = { ...message('/photos/cat', moved), headers: { ...message().headers, ...moved } }
+    const options = {
+      signingDate,
+      unhoistableHeaders: new Set(['x-amz-acl']),
+      signableHeaders: new Set(['cache-control']),
+    }
+    const { query = {} } = await signer.presign(plain, options)
+    expect(query['X-Amz-SignedHeaders']).toBe('cache-control;host;x-amz-acl')
+    const sentWith = (more: object) => codeOf(verify({ ...plain, query, headers: { host: 'example.net', ...more } }))
+    expect(await Promise.all([{}, moved, { 'x-amz-acl': 'public-read' }].map(sentWith))).toEqual([
+      'accepted',
+      'accepted',
+      'SignatureDoesNotMatch',
+    ])
+  })
+
   it('is valid for 15 minutes around its time, and a presigned one until it expires', async () => {
     const signed = await signer.sign(message(), { signingDate })
     const url = await signer.presign(message(), { signingDate, expiresIn: 3_600 })
