@@ -20,7 +20,8 @@ function slowDown({ ipfs, state }: Peer, ms: number): void {
   const wait = (options?: AbortOptions) => pause(world.clock, ms, options?.signal)
   ipfs.pin = (wanted, options) =>
     (state.pins.has(wanted.cid) ? wait(options) : Promise.resolve()).then(() => pin(wanted, options))
-  ipfs.unpin = (cid, options) => (cids.includes(cid) ? wait(options) : Promise.resolve()).then(() => unpin(cid, options))
+  ipfs.unpin = (cid, options) =>
+    (cids.includes(cid) ? wait(options) : Promise.resolve()).then(() => unpin(cid, options))
 }
 
 /** Returns the longest queue that the clients have left. */
