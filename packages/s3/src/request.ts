@@ -21,8 +21,8 @@ export interface S3Request {
   readonly path: string
   /** `bucket` is empty in a request for the service, and `key` also in one for a bucket. */
   readonly name: ObjectName
-  /** The other buckets that the client may mean, if it has put one into a host that `domains` lacks. */
-  readonly otherBuckets: readonly string[]
+  /** The buckets that the client may mean, if it has put one into a host that `domains` lacks. */
+  readonly hostBuckets: readonly string[]
   readonly query: Fields
   /** The headers as they were sent, by their lower-case names. Each character of a value is one byte. */
   readonly sentHeaders: Fields
@@ -124,8 +124,6 @@ export function parseRequest(
   const { bucket, candidates } = styleOf(sentHeaders.get('host') ?? '', domains)
   const rest = path.slice(prefix.length)
   const name = bucket === undefined ? nameInPath(rest) : { bucket, key: decodePath(rest.slice(1)) }
-  // An endpoint is often named after its one bucket, as in backup.example.org/backup.
-  const otherBuckets = candidates.filter((each) => each !== name.bucket)
   // The query wins, since it is signed. The holder of a presigned URL can send any Content-Type.
   const headers = new Map([...sentHeaders, ...headersInQuery(query)])
   return {
@@ -133,7 +131,7 @@ export function parseRequest(
     isRead: method === 'GET' || method === 'HEAD',
     path,
     name,
-    otherBuckets,
+    hostBuckets: candidates,
     query,
     sentHeaders,
     headers,

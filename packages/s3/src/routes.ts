@@ -126,9 +126,10 @@ const namesNo = (what: 'bucket' | 'object', { headers }: S3Request): S3Error =>
 
 /** If the bucket is in a host that `domains` lacks, the start of the key would pass for the bucket. */
 export async function checkStyle(request: S3Request, { buckets, read }: Caller): Promise<void> {
-  const { name, query, headers, otherBuckets } = request
-  for (const bucket of otherBuckets)
-    if (await buckets.exists(bucket, read))
+  const { name, query, headers, hostBuckets } = request
+  for (const bucket of hostBuckets)
+    // The path's own bucket may not exist yet. Creating it would have all later requests refused.
+    if (bucket === name.bucket || (await buckets.exists(bucket, read)))
       throw new S3Error(
         'InvalidRequest',
         `the host ${quoted(headers.get('host') ?? '')} starts with the bucket ${quoted(bucket)}. If the client has put it there, use path-style requests, or add the rest of the host to api.s3.domains. If the endpoint has this name, add the whole host`,

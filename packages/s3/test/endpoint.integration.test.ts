@@ -316,6 +316,8 @@ it.each<[string, string, string, Record<string, string>?]>([
   ['PUT', 'app.s3.example.net', '/photos/cat.jpg'],
   ['PUT', 'App.s3.example.net.:9099', '/done.flag'],
   ['DELETE', 'my.files.example.net', '/photos'],
+  ['DELETE', 'photos.example.net', '/photos/cat.jpg'],
+  ['PUT', 'new.example.net', '/new'],
   ['GET', 'app.example.net', '/'],
   ['PUT', 'new.example.net', '/'],
   ['PUT', 'new.example.net', '/cat.jpg', { 'x-id': 'PutObject' }],
@@ -331,7 +333,6 @@ it.each<[string, string, string, Record<string, string>?]>([
 
 it.each([
   ['names no bucket', 'storage.example.net', []],
-  ['names the same bucket', 'photos.example.net', []],
   ['is listed', 'app.example.net', ['app.example.net']],
 ])('the path has the bucket if the host %s', async (_why, host, domains) => {
   const { send, objects } = await startEndpoint(systemClock, { domains })
