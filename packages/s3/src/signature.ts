@@ -207,9 +207,9 @@ function canonicalRequest(request: S3Request, path: string, sent: Signed, signat
 const withFormerEncodings = (sent: Signed): Signed[] =>
   'accept-encoding' in sent ? ['identity', 'gzip'].map((value) => ({ ...sent, 'accept-encoding': value })) : []
 
-/** Anyone can name a header as signed. Any other than these may be a secret that a browser or a proxy has added. */
+/** Anyone can name a header as signed. Any other than these may be a secret that a browser or a proxy has added, and clients log the message. */
 const SHOWN_HEADERS =
-  /^((x-amz|amz-sdk|content|accept|if)-.*|host|accept|range|date|expect|expires|cache-control|user-agent)$/
+  /^(?!.*-(key|token)$)((x-amz|amz-sdk|content|accept|if)-.*|host|accept|range|date|expect|expires|cache-control|user-agent)$/
 
 function mismatch(
   request: S3Request,

@@ -151,7 +151,7 @@ it('a wrong signature is answered with what the peer has checked', async () => {
   expect(field('StringToSign')?.split('\n').at(-1)).toBe(hash('sha256', field('CanonicalRequest') ?? ''))
 })
 
-it.each(['cookie', 'x-origin-secret'])('a wrong signature does not reveal the header %s', async (name) => {
+it.each(['cookie', 'x-origin-secret', 'x-amz-server-side-encryption-customer-key'])('a wrong signature does not reveal the header %s', async (name) => {
   const { send } = await startEndpoint()
   const { code, text } = await send('GET', '/photos', { headers: { [name]: 'guess' }, changed: { [name]: 'hunter2' } })
   expect([code, text]).toEqual(['SignatureDoesNotMatch', expect.stringContaining(`${name}:REDACTED`)])
