@@ -138,9 +138,11 @@ export async function checkStyle(request: S3Request, { buckets, read }: Caller):
     throw namesNo('object', request)
 }
 
-const PARAMETERS: ReadonlySet<string> = new Set(
-  Object.values(OPERATIONS).flatMap((all) => all.flatMap(({ when = [], query = [] }) => [...when, ...query])),
-)
+const PARAMETERS: ReadonlySet<string> = new Set([
+  ...Object.values(OPERATIONS).flatMap((all) => all.flatMap(({ when = [], query = [] }) => [...when, ...query])),
+  // `mc watch` selects MinIO's stream of events with a parameter that has a value.
+  'events',
+])
 
 /**
  * Returns a parameter that may select an action other than `operation`. In a write, any unknown one may, and a mistake

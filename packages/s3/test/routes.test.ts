@@ -70,6 +70,7 @@ it.each([
   ['POST /photos', 'NotImplemented'],
   ['GET /photos/a?future', 'NotImplemented'],
   ['GET /photos/a?list-type=2', 'NotImplemented'],
+  ['GET /photos?events=s3:ObjectCreated:*&ping=10', 'NotImplemented'],
   ['GET /photos?uploadId=1', 'NotImplemented'],
   ['GET /?list-type=2', 'InvalidRequest'],
   ['GET /?delimiter=/', 'InvalidRequest'],
