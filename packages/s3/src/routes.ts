@@ -127,8 +127,8 @@ const namesNo = (what: 'bucket' | 'object', { headers }: S3Request): S3Error =>
 /** If the bucket is in a host that `domains` lacks, the start of the key would pass for the bucket. */
 export async function checkStyle(request: S3Request, { buckets, read }: Caller): Promise<void> {
   const { name, query, headers, hostBuckets } = request
+  // The path's own bucket may not exist yet. Creating it would have all later requests refused.
   for (const bucket of hostBuckets)
-    // The path's own bucket may not exist yet. Creating it would have all later requests refused.
     if (bucket === name.bucket || (await buckets.exists(bucket, read)))
       throw new S3Error(
         'InvalidRequest',

@@ -151,12 +151,18 @@ it('a wrong signature is answered with what the peer has checked', async () => {
   expect(field('StringToSign')?.split('\n').at(-1)).toBe(hash('sha256', field('CanonicalRequest') ?? ''))
 })
 
-it.each(['cookie', 'x-origin-secret', 'x-amz-server-side-encryption-customer-key'])('a wrong signature does not reveal the header %s', async (name) => {
-  const { send } = await startEndpoint()
-  const { code, text } = await send('GET', '/photos', { headers: { [name]: 'guess' }, changed: { [name]: 'hunter2' } })
-  expect([code, text]).toEqual(['SignatureDoesNotMatch', expect.stringContaining(`${name}:REDACTED`)])
-  expect(text).not.toMatch(/hunter2|StringToSign/)
-})
+it.each(['cookie', 'x-origin-secret', 'x-amz-server-side-encryption-customer-key'])(
+  'a wrong signature does not reveal the header %s',
+  async (name) => {
+    const { send } = await startEndpoint()
+    const { code, text } = await send('GET', '/photos', {
+      headers: { [name]: 'guess' },
+      changed: { [name]: 'hunter2' },
+    })
+    expect([code, text]).toEqual(['SignatureDoesNotMatch', expect.stringContaining(`${name}:REDACTED`)])
+    expect(text).not.toMatch(/hunter2|StringToSign/)
+  },
+)
 
 const chunked = {
   'x-amz-content-sha256': 'STREAMING-UNSIGNED-PAYLOAD-TRAILER',
