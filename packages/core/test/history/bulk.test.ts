@@ -17,7 +17,7 @@ const bulk = (peers: Peers, lines: Iterable<BulkLine>, at = 0, options = {}) =>
   peers.all(peers.at(at).cluster.bulk(each(lines), options))
 const namesOf = async (peers: Peers, at = 0) =>
   new Map((await peers.all(peers.at(at).state.list())).map(({ cid, name }) => [cid, name]))
-const writesOf = ({ calls }: Peers) => calls.filter((name) => name.startsWith('Consensus.Log'))
+const writesOf = ({ calls }: Peers) => calls.filter((name) => /^Consensus\.(Write|Log)/.test(name))
 const errorsOf = (results: readonly RestoredPin[]) => results.map(({ error }) => error).filter((error) => error !== '')
 
 describe('a stream of changes', () => {
@@ -65,7 +65,7 @@ describe('a stream of changes', () => {
       at,
     )
     const results = await bulk(peers, cids.map(unpin), at)
-    expect(writesOf(peers)).toEqual(['Consensus.LogEntries', 'Consensus.LogEntries'])
+    expect(writesOf(peers)).toEqual(['Consensus.Write', 'Consensus.Write'])
     const { cluster } = peers.at(at)
     expect(await peers.run(cluster.operations())).toMatchObject([{ unpinned: 100, heldUntil: expect.any(Number) }])
     await peers.all(cluster.undo(results[0]?.operation ?? ''))
@@ -74,7 +74,7 @@ describe('a stream of changes', () => {
 
   it('is written one by one if the leader has no batches', async () => {
     const peers = await Peers.start(3)
-    peers.unknown.add('Consensus.LogEntries')
+    peers.unknown.add('Consensus.Write').add('Consensus.LogEntries')
     const at = followerOf(peers)
     expect(errorsOf(await bulk(peers, [pin(a), pin(b), unpin(a)], at))).toEqual([])
     expect([...(await namesOf(peers, at)).keys()]).toEqual([b])
@@ -87,12 +87,13 @@ describe('a stream of changes', () => {
     const metadata = { note: 'x'.repeat(60_000) }
     for (const lines of [cids.map((cid) => pin(cid, { metadata })), cids.map(unpin)])
       expect(errorsOf(await bulk(peers, lines, at))).toEqual([])
-    expect(new Set(writesOf(peers))).toEqual(new Set(['Consensus.LogEntries']))
+    expect(new Set(writesOf(peers))).toEqual(new Set(['Consensus.Write']))
+    expect(writesOf(peers).length).toBeLessThan(cids.length / 4)
   })
 
   it.each(['in batches', 'one by one'])('waits while the log is full, when it writes %s', async (how) => {
     const peers = await Peers.start(3)
-    if (how === 'one by one') peers.unknown.add('Consensus.LogEntries')
+    if (how === 'one by one') peers.unknown.add('Consensus.Write').add('Consensus.LogEntries')
     const { raft } = peers.at([0, 1, 2].find((i) => peers.at(i).raft.isLeader) ?? 0)
     const full = vi.spyOn(raft, 'propose').mockRejectedValue(new ClusterError('BUSY', { queue: 'raft log', limit: 1 }))
     peers.clock.schedule(20_000, () => full.mockRestore())
@@ -148,7 +149,7 @@ describe('a stream of changes', () => {
 
   it('reports the failed batch and ends when the leader is unreachable', async () => {
     const peers = await Peers.start(3)
-    peers.blocked.add('Consensus.LogEntries')
+    peers.blocked.add('Consensus.Write')
     const results: RestoredPin[] = []
     const run = async () => {
       for await (const batch of peers.at(followerOf(peers)).cluster.bulk(each([pin(a), pin(a)]))) results.push(...batch)
