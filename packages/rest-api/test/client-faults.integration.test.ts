@@ -149,7 +149,10 @@ test('a write passes over a host that is down, but is not repeated if its respon
     })
   const down = await customServer((_req, res) => res.destroy())
   const client = createClient({ host: [down, await serve('first'), await serve('second')] })
-  await expect(client.unpin(CID)).rejects.toMatchObject({ status: 0 })
+  await expect(client.unpin(CID)).rejects.toMatchObject({
+    status: 0,
+    message: expect.stringContaining('may or may not have been applied'),
+  })
   expect(writes).toEqual(['first'])
 })
 

@@ -101,6 +101,17 @@ function proxyFault({ via, status, header }: TransportResponse, { answer }: Rout
   return undefined
 }
 
+const MAY_BE_APPLIED = 'The request may or may not have been applied: check before you repeat it'
+
+/** Whether the connection broke or timed out, as opposed to being refused. `fetch` nests the cause one level deeper. */
+function isLostResponse(err: unknown): err is RestError {
+  if (!isTransportError(err)) return false
+  for (let { cause } = err; cause instanceof Error; cause = cause.cause)
+    if (cause.name === 'TimeoutError' || ('code' in cause && LOST_CODES.includes(`${cause.code}`))) return true
+  return false
+}
+const LOST_CODES = ['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET']
+
 const transportError = (endpoint: Endpoint, err: unknown): RestError =>
   err instanceof RestError
     ? err
@@ -247,7 +258,7 @@ export class Exchange {
     name: N,
     call: Call & { body: AsyncIterable<Uint8Array> },
   ): AsyncIterable<ValueOf<N>> {
-    const upload = await this.#prepareUpload(name, call)
+    const upload = this.#prepareUpload(call)
     try {
       yield* this.stream(name, { ...call, body: upload.body })
     } catch (err) {
@@ -260,7 +271,7 @@ export class Exchange {
     name: N,
     call: Call & { body: AsyncIterable<Uint8Array> },
   ): Promise<ValueOf<N>> {
-    const upload = await this.#prepareUpload(name, call)
+    const upload = this.#prepareUpload(call)
     try {
       return await this.one(name, { ...call, body: upload.body })
     } catch (err) {
@@ -268,9 +279,7 @@ export class Exchange {
     }
   }
 
-  async #prepareUpload(name: RouteName, { body, signal }: CallOptions & { body: AsyncIterable<Uint8Array> }) {
-    // An upload can only be read once, so it cannot fail over to another host. Find a reachable host first.
-    if (this.#deps.endpoints.length > 1) await this.#findHost(name, signal)
+  #prepareUpload({ body, signal }: CallOptions & { body: AsyncIterable<Uint8Array> }) {
     const content = watched(body)
     const startedAt = performance.now()
     const explain = async (err: unknown): Promise<unknown> => {
@@ -281,13 +290,6 @@ export class Exchange {
       return (await this.#answersThroughProxy()) ? cutByProxy(err, elapsedMs) : err
     }
     return { body: content.body, explain }
-  }
-
-  async #findHost(name: RouteName, signal: AbortSignal | undefined): Promise<void> {
-    if (name !== 'upload') return void (await this.one('version', { signal }))
-    // An upload token has no other route. A request without a body is refused before it uses up the token.
-    const { response } = await this.#send(name, { signal, isProbe: true })
-    await readAll(response.body)
   }
 
   /** Tells a peer that has gone away from a reverse proxy that has ended one request. */
@@ -321,6 +323,9 @@ export class Exchange {
         this.#current = index
         return { response, endpoint }
       } catch (err) {
+        // An upload has advice of its own.
+        if (!isRead && typeof call.body !== 'object' && isLostResponse(err) && !call.signal?.aborted)
+          throw new RestError(0, `${err.message}. ${MAY_BE_APPLIED}`, undefined, { cause: err.cause })
         if (!isTransportError(err) || i + 1 >= maxAttempts || call.signal?.aborted) throw err
       }
     }
