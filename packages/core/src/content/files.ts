@@ -21,10 +21,12 @@ import {
   errorText,
   type FolderOptions,
   isClusterError,
+  PinType,
   type ReadAhead,
   type StateReader,
 } from '@cluster/interface'
 import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
+import { partsOf } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { BlockReader, Pulling } from '@cluster/replica'
 import { type Demand, Priority } from '@cluster/runtime/read-budget'
@@ -36,7 +38,7 @@ export interface FilesDeps {
   readonly downloads: Pick<Downloads, 'hold' | 'during'>
   /** Not behind the read gate: a pin only tells whom to ask first, and downloads need no quorum. */
   readonly pinset: Pick<StateReader, 'get'>
-  readonly ipfs: Pick<IpfsPort, 'resolve'>
+  readonly ipfs: Pick<IpfsPort, 'resolve' | 'blockGet'>
   readonly clock: Clock
   readonly freesChunks?: boolean | undefined
 }
@@ -62,11 +64,12 @@ export async function dagAt(deps: FilesDeps, path: string, options: AbortOptions
   try {
     const start = await startOf(deps, path, options)
     using _ = deps.downloads.hold(start.root)
+    const held = [start.root, ...(await shardsOf(deps, start.root, options))]
     const { name, blocks, readTarget, readBlock } = await open(deps, start, options)
     const root = await readTarget()
     const stream = (write: (get: GetBlock) => AsyncIterable<Uint8Array>, isSkippable = false) => {
       const source: Source = { read: (cid, demand) => readBlock(cid, demand, isSkippable), pull: readBlock.pull }
-      return withPathInErrors(path, deps.downloads.during(start.root, download(deps, source, write, options), options))
+      return withPathInErrors(path, deps.downloads.during(held, download(deps, source, write, options), options))
     }
     const read = (range?: ByteRange) => stream((get) => fileContent(get, root, range))
     const names = { name, cid: root.cid.toString() }
@@ -123,6 +126,19 @@ interface Start {
 async function startOf({ ipfs }: FilesDeps, path: string, options: AbortOptions): Promise<Start> {
   const immutable = path.split('/')[1] === 'ipns' ? `/ipfs/${await ipfs.resolve(path, options)}` : path
   return { path, immutable, root: parseCid(immutable.split('/').slice(2).find(Boolean) ?? '').toString() }
+}
+
+/** A peer that holds only some shards cannot reach their blocks from the root. */
+async function shardsOf(
+  { pinset, ipfs }: FilesDeps,
+  root: CidText,
+  options: AbortOptions,
+): Promise<readonly CidText[]> {
+  const pin = await pinset.get(root)
+  if (pin?.type !== PinType.meta) return []
+  const blockGet = (cid: CidText) => ipfs.blockGet(cid, { ...options, isOffline: true })
+  // Every peer pins the cluster DAG. One that lacks it can still serve the download.
+  return partsOf({ state: pinset, ipfs: { blockGet } }, pin, options).catch(() => [])
 }
 
 /** Resolves a path. `blocks` are those on the way. */

@@ -12,7 +12,7 @@ const STALLED_MS = 10 * 60_000
 const ANSWER_TIMEOUT_MS = 5_000
 
 interface Download {
-  readonly root: CidText
+  readonly roots: readonly CidText[]
   readonly signal?: AbortSignal | undefined
   /** The monotonic time since which it has waited for its caller. */
   pausedAt: number
@@ -29,14 +29,14 @@ export class Downloads {
 
   /** For work that ends by itself. */
   hold(root: CidText): Disposable {
-    const download = { root, pausedAt: Infinity }
+    const download = { roots: [root], pausedAt: Infinity }
     this.#running.add(download)
     return { [Symbol.dispose]: () => void this.#running.delete(download) }
   }
 
-  /** Holds a DAG while `chunks` is read. The caller may stop asking for them without a word. */
-  async *during<T>(root: CidText, chunks: AsyncIterable<T>, { signal }: AbortOptions): AsyncIterable<T> {
-    const download = { root, signal, pausedAt: Infinity }
+  /** Holds DAGs while `chunks` is read. The caller may stop asking for them without a word. */
+  async *during<T>(roots: readonly CidText[], chunks: AsyncIterable<T>, { signal }: AbortOptions): AsyncIterable<T> {
+    const download = { roots, signal, pausedAt: Infinity }
     this.#running.add(download)
     try {
       for await (const chunk of chunks) {
@@ -55,7 +55,7 @@ export class Downloads {
     const stalledAt = this.#clock.monotonic() - STALLED_MS
     for (const download of this.#running)
       if (download.signal?.aborted || download.pausedAt <= stalledAt) this.#running.delete(download)
-    return [...new Set(this.#running.values().map(({ root }) => root))].slice(0, DOWNLOADS_MAX)
+    return [...new Set(this.#running.values().flatMap(({ roots }) => roots))].slice(0, DOWNLOADS_MAX)
   }
 }
 

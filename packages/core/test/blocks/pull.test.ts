@@ -59,7 +59,7 @@ function setUp(then: Holder, other: Holder = far) {
       clock,
       downloads: new Downloads(clock),
       pinset: { get: async () => pin },
-      ipfs: { resolve: async () => root },
+      ipfs: { resolve: async () => root, blockGet: () => expect.unreachable() },
     }
     const { ms, value } = await timed(dagAt(deps, `/ipfs/${root}`).then(({ file }) => bytesOf(file?.read())))
     expect(value.equals(Buffer.concat(chunks))).toBe(true)

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
-import type { StoredObject } from '@cluster/interface'
+import { PinType, type StoredObject } from '@cluster/interface'
 import { describe, expect, it, vi } from 'vitest'
 import { BUCKET, bodyOf, bytesOf, CHUNK, GRACE_MS, named, type Site, startSite } from './support.ts'
 
@@ -48,6 +48,24 @@ describe('a download', () => {
     expect((await finish()).equals(OLD)).toBe(true)
     await collect(site)
     expect(site.holdersOf(object.cid)).toEqual([])
+  })
+
+  it('of sharded content holds each shard, since its peer may lack the root', async () => {
+    const site = await startSite({ cluster: ONE_COPY })
+    const { peers, run, holdersOf } = site
+    const { cluster } = peers.at(0)
+    const sharded = { ...ONE_COPY, cidVersion: 1, shard: true, shardSize: BigInt(8 * CHUNK) } as const
+    const outputs = await run(Array.fromAsync(cluster.add({ path: 'file', content: OLD }, sharded)))
+    const cid = outputs.findLast(({ name }) => name === 'file')?.cid ?? ''
+    await peers.pass(90_000)
+    const shards = (await run(Array.fromAsync(cluster.pins(PinType.shard)))).flat().map((shard) => shard.cid)
+    const finish = await begin(site, (await run(cluster.fileAt(`/ipfs/${cid}`))).read())
+    await run(cluster.unpin(cid))
+    await collect(site)
+    expect(shards.filter((shard) => holdersOf(shard).length === 0)).toEqual([])
+    expect((await finish()).equals(OLD)).toBe(true)
+    await collect(site)
+    expect(new Set(shards.map((shard) => holdersOf(shard).length))).toEqual(new Set([0]))
   })
 
   it('by CID outlasts automatic collections, which free its blocks afterwards', async () => {

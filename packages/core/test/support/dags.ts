@@ -31,7 +31,13 @@ export function depsOf(clock: Clock, fetchBlock: (cid: string) => Promise<Uint8A
     fetchBlock,
     clock,
   })
-  return { reader, downloads: new Downloads(clock), pinset: { get: async () => undefined }, ipfs, clock }
+  return {
+    reader,
+    downloads: new Downloads(clock),
+    pinset: { get: async () => undefined },
+    ipfs: { ...ipfs, blockGet: absent },
+    clock,
+  }
 }
 export const deps = depsOf(systemClock, blockGet)
 export const open = (path: CID | string) => dagAt(deps, `/ipfs/${path}`)
