@@ -1,4 +1,4 @@
-import { isAllocatedTo, type Logger, millisOf, type PeerId, type Pin } from '@cluster/interface'
+import { type CidText, isAllocatedTo, type Logger, millisOf, type PeerId, type Pin } from '@cluster/interface'
 import { CidSet } from '@cluster/pinset'
 import { type JsonFiles, SavedState } from '@cluster/runtime'
 import * as z from 'zod'
@@ -22,6 +22,8 @@ interface Confirmation {
   edited?: CidSet
   /** The pins that have been allocated to the member since, but look older, as after a restore or a move. */
   gained?: CidSet
+  /** The new pins that a status has shown on the member since. */
+  seen?: CidSet
 }
 
 /** The replicas that each member had when it last confirmed them to this peer. Those of absent members outlast a restart. */
@@ -85,10 +87,17 @@ export class LastConfirmed {
     return last === undefined ? predates(pin, presumedAt) : wasHeld(last, pin)
   }
 
-  /** Whether a member has reported that it lacks a pin, and is not about to get it. */
-  lacked(peer: PeerId, pin: Pin): boolean {
-    const deviation = this.#confirmations.get(peer)?.report.deviationOf(pin.cid)
-    return deviation !== undefined && deviation !== 'unchecked' && deviation !== 'fetching'
+  saw(peer: PeerId, cid: CidText): void {
+    const last = this.#confirmations.get(peer)
+    if (last === undefined) return
+    last.seen ??= new CidSet()
+    last.seen.add(cid)
+  }
+
+  /** Like `held`, but also true if a status has shown the replica since, or if nothing is known about the member. */
+  mayHold(peer: PeerId, pin: Pin): boolean {
+    const last = this.#confirmations.get(peer)
+    return last === undefined || wasHeld(last, pin) || last.seen?.has(pin.cid) === true
   }
 
   /** Whether a member held a pin that has not been edited since. */

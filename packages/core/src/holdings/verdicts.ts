@@ -10,6 +10,7 @@ import {
   type Replication,
   replicaOf,
   replicationOf,
+  TrackerStatus,
   type UnixNanos,
 } from '@cluster/interface'
 import { type ConsensusPolicy, type LivenessDeps, livePeers } from '@cluster/peer-kit'
@@ -26,7 +27,7 @@ export interface VerdictDeps extends LivenessDeps, Pick<UpDeps, 'isDisconnected'
   readonly peerSet: Pick<PeerSet, 'storagePeers'>
   readonly peerNames: Pick<PeerNames, 'nameOf' | 'nodeOf'>
   readonly reports: LatestReports
-  readonly lastConfirmed: Pick<LastConfirmed, 'held' | 'lacked'>
+  readonly lastConfirmed: Pick<LastConfirmed, 'held' | 'mayHold' | 'saw'>
   readonly onceStored: Pick<OnceStored, 'has' | 'add'>
   readonly isConnected: (peer: PeerId) => boolean
 }
@@ -125,9 +126,17 @@ export class Verdicts {
     const replication = replicationOf(minimumOf(pin), this.#inStatus(pin, info, pin.timestamp))
     const { onceStored } = this.#deps
     const isStored = replication.isStored || this.#isStored(pin, info)
-    if (isStored) onceStored.add(pin)
+    if (isStored) this.noteStored(pin, info)
     const wasStored = !isStored && onceStored.has(pin) && this.#hasCopy(pin, info)
     return { ...replication, isStored, ...(wasStored && { wasStored }) }
+  }
+
+  /** Call this with a status that shows a pin as stored. */
+  noteStored(pin: Pick<Pin, 'cid' | 'timestamp'>, { peerMap }: GlobalPinInfo): void {
+    const { onceStored, lastConfirmed } = this.#deps
+    if (onceStored.has(pin)) return
+    onceStored.add(pin)
+    for (const [peer, { status }] of peerMap) if (status === TrackerStatus.pinned) lastConfirmed.saw(peer, pin.cid)
   }
 
   /** Whether a pin is replicated, also on its trusted peers alone. A stranger's word is no reason to delete anything. */
@@ -206,13 +215,13 @@ export class Verdicts {
     return all
   }
 
-  /** For a pin that has been stored. A peer that is absent, or is checking its replica, has one unless it has said otherwise. */
+  /** For a pin that has been stored. An absent peer still has the copy that it had, and so does one that is checking its replica. */
   #hasCopy(pin: Pin, info: GlobalPinInfo): boolean {
     const { reports, lastConfirmed, policy } = this.#deps
     return this.#withRetained(pin, info).some(({ peer, node, state, error }) => {
       // A member that has never had an IPFS node has no `node`.
       if (state === 'unreachable')
-        return !!node && policy.membershipOf(peer) !== 'non-member' && !lastConfirmed.lacked(peer, pin)
+        return !!node && policy.membershipOf(peer) !== 'non-member' && lastConfirmed.mayHold(peer, pin)
       const deviation = reports.latest.get(peer)?.deviationOf(pin.cid) ?? 'unchecked'
       return state === 'pinned' || (state !== 'failed' && !error && deviation === 'unchecked')
     })

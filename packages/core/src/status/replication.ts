@@ -1,11 +1,11 @@
-import { type GlobalPinInfo, isEverywhere, type StateReader, TrackerStatus } from '@cluster/interface'
+import { type GlobalPinInfo, isEverywhere, rulesOf, type StateReader, TrackerStatus } from '@cluster/interface'
 import type { Holdings } from '../holdings/service.ts'
 import { needsReplicas } from '../holdings/suspects.ts'
 import type { HealthMonitor } from './health.ts'
 
 /** Implements the option `withReplication` of `ClusterApi.statusAll`. Healthy pins are not read from the pinset. */
 export async function* withReplication(
-  { state, holdings }: { readonly state: StateReader; readonly holdings: Pick<Holdings, 'verdicts' | 'onceStored'> },
+  { state, holdings }: { readonly state: StateReader; readonly holdings: Pick<Holdings, 'verdicts'> },
   health: HealthMonitor,
   lists: AsyncIterable<readonly GlobalPinInfo[]>,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
@@ -17,13 +17,14 @@ export async function* withReplication(
   for await (const infos of lists) {
     const known = holdings.verdicts.knownPeers()
     const isHealthy = (info: GlobalPinInfo) =>
+      !rulesOf(info).isInline &&
       !health.wasUnderReplicated(info) &&
       (isEverywhere(info) ? known : info.allocations).every(
         (peer) => info.peerMap.get(peer)?.status === TrackerStatus.pinned,
       )
     const listed = (info: GlobalPinInfo) => {
       if (!isHealthy(info)) return judged(info)
-      holdings.onceStored.add({ cid: info.cid, timestamp: info.created })
+      holdings.verdicts.noteStored({ cid: info.cid, timestamp: info.created }, info)
       return info
     }
     yield (await Promise.all(infos.map(listed))).flat()

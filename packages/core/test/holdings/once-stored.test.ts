@@ -2,7 +2,7 @@ import { type CidText, nanosOf, pinOf, TrackerStatus } from '@cluster/interface'
 import { MemoryFiles, MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { cidOf } from '../../../replica/test/support/cids.ts'
-import { pinStatusOf } from '../../../rest-api/src/pinning-service/pin-status.ts'
+import { ALLOCATED, pinStatusOf } from '../../../rest-api/src/pinning-service/pin-status.ts'
 import { LISTED_MAX, OnceStored } from '../../src/holdings/once-stored.ts'
 import { ALL, account } from '../accounts/support.ts'
 import { Peers } from '../history/peers.ts'
@@ -13,8 +13,7 @@ const b = cidOf('b')
 /** What the pinning service says about one pin. Also asserts that its listing agrees. */
 async function serviceStatus(cid: CidText) {
   const { cluster } = world.first
-  const filter = TrackerStatus.pinned | TrackerStatus.pinning | TrackerStatus.pinQueued | TrackerStatus.clusterError
-  const listed = await world.run(Array.fromAsync(cluster.statusAll(filter, { withReplication: true })))
+  const listed = await world.run(Array.fromAsync(cluster.statusAll(ALLOCATED, { withReplication: true })))
   const status = pinStatusOf(await world.run(cluster.status(cid)))?.status
   expect(listed.flat().flatMap((info) => (info.cid === cid ? pinStatusOf(info)?.status : []))).toEqual([status])
   return status
@@ -67,6 +66,22 @@ describe.each([false, true])('in the pinning service (without a leader: %s)', (i
     expect(await serviceStatus(a)).not.toBe('pinned')
   })
 
+  it('a peer that was off when a pin was made does not keep it pinned', async () => {
+    await begin(3)
+    await pin(b)
+    await world.clock.advance(MINUTE)
+    world.crash(2)
+    await pin(a)
+    expect(await serviceStatus(a)).toBe('pinned')
+    for (const { ipfs, tracker } of [world.peer(0), world.peer(1)]) {
+      ipfs.pinned.delete(a)
+      ipfs.failingPins.set(a, new Error('no peer has the content'))
+      await world.run(tracker.verify({}))
+    }
+    await world.clock.advance(MINUTE)
+    expect(await serviceStatus(a)).not.toBe('pinned')
+  })
+
   it('a pin that is made again, or with a higher minimum, needs that minimum', async () => {
     await begin(2)
     await pin(a, 2, first, second)
@@ -79,6 +94,30 @@ describe.each([false, true])('in the pinning service (without a leader: %s)', (i
       expect(await serviceStatus(cid)).toBe('pinning')
     }
   })
+})
+
+it('a pin stays pinned if its only holder stops before the next count', async () => {
+  await start(2, { disableRepinning: true })
+  await world.clock.advance(MINUTE)
+  await pin(b)
+  await world.first.cluster.pin(
+    pinOf(a, { replicationFactorMin: 1, replicationFactorMax: 1, userAllocations: [second] }),
+  )
+  await world.clock.advance(100)
+  expect(await serviceStatus(a)).toBe('pinned')
+  world.crash(1)
+  await world.clock.advance(MINUTE)
+  expect(await serviceStatus(a)).toBe('pinned')
+})
+
+it('the record of the default replication is not listed', async () => {
+  const peers = await Peers.start(3)
+  const { cluster } = peers.at(0)
+  await peers.run(Array.fromAsync(cluster.replicationSet({ min: 2, max: 2 }, {})))
+  await peers.pass(20_000)
+  const list = (withReplication: boolean) =>
+    peers.run(Array.fromAsync(cluster.statusAll(TrackerStatus.pinned, { withReplication })))
+  expect([(await list(false)).flat().length, (await list(true)).flat().length]).toEqual([1, 0])
 })
 
 it('pins and requests stay pinned if the contacted peer restarts, and another has stopped meanwhile', async () => {
