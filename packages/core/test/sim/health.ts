@@ -71,9 +71,11 @@ async function mismatchesOf(world: World, host: Host, api: ClusterApi): Promise<
   const listed = async (options: PinListOptions) => (await listPins(api, options)).map(({ cid }) => cid)
   const counts = [underReplicated.length, unavailable.length]
   const kept = api.peerStatus().replicas
-  compare('peerStatus().replicas', [kept?.underReplicated, kept?.unavailable], counts)
+  // A pin is not unavailable yet while a peer has to find out what is left of it.
+  const unchecked = Math.min(kept?.unchecked ?? 0, unavailable.filter((cid) => isBeingTried(world, cid)).length)
+  compare('peerStatus().replicas', [kept?.underReplicated, (kept?.unavailable ?? 0) + unchecked], counts)
   const alerts = ['too_few_copies', 'pins_unavailable'].map((name) => api.alerts().some((alert) => alert.name === name))
-  compare('the alerts', alerts, [underReplicated.length > 0, unavailable.length > 0])
+  compare('the alerts', alerts, [underReplicated.length > 0, unavailable.length > unchecked])
   const fresh = await api.replicaHealth?.()
   compare('replicaHealth()', [fresh?.underReplicated, fresh?.unavailable], counts)
   compare('the list of under-replicated pins', await listed({ isUnderReplicated: true }), underReplicated)
@@ -84,6 +86,9 @@ async function mismatchesOf(world: World, host: Host, api: ClusterApi): Promise<
   }
   return mismatches
 }
+
+const isBeingTried = ({ ready }: World, cid: CidText): boolean =>
+  ready.some(({ process }) => process?.peer?.internals.operations.has(cid))
 
 /** Computes the `ReplicaCount` that peers should report for a pin, from the actual contents of the simulated disks. */
 function realCount(
