@@ -37,6 +37,7 @@ const BOOLEANS = WRITES.filter((route) => route !== ROUTES.tar).flatMap((route) 
 
 const REQUIRED = new Map<string, string>([
   [ROUTES.setSite.path, 'name=a&'],
+  [ROUTES.setNamedPin.path, `cid=${CID}&`],
   [ROUTES.replicationSet.path, 'factors=2&'],
 ])
 
@@ -53,7 +54,11 @@ async function serve({ method, path, body: kind }: Route) {
       get: (_, name) => (name in fixed ? fixed[name] : (...args: unknown[]) => record(String(name), args)),
     })
   const accounts = recording({}, { isEnabled: false, requiresCredentials: false, onChange: () => () => {} })
-  const ports = { sites: recording({}, {}), takedowns: recording({}, {}) }
+  const ports = {
+    sites: recording({}, {}),
+    takedowns: recording({}, {}),
+    viewOf: () => ({ requests: recording({}, {}) }),
+  }
   const required = (method === 'POST' && REQUIRED.get(path)) || ''
   const api = recording<Partial<ClusterApi>>(fakeApi(), { accounts, ...ports, version: () => '1' })
   const { port } = await startServer(api)

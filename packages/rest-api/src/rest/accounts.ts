@@ -19,6 +19,7 @@ import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { metadataOf } from '../http/pin-options.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { notImplemented, type ServedCluster } from '../http/served-cluster.ts'
+import { WriteParameters } from '../http/write-parameters.ts'
 import type { Adapters } from './adapter-types.ts'
 import { bodyOf } from './json-body.ts'
 import { optionsOf } from './options.ts'
@@ -111,7 +112,7 @@ export function requestAdapters(
     removeRequest: (request) => withOwner(request, (requests, id) => requests.remove(id, request.write)),
     setNamedPin: async (request) => {
       const { name = '' } = request.params
-      const options = await requestedPinOptions(request, clock)
+      const options = await requestedPinOptions(request, clock, new WriteParameters(ROUTES.setNamedPin.query))
       if (options.name !== '' && options.name !== name)
         throw badRequest(`parameter name differs from the name in the path: ${JSON.stringify(options.name)}`)
       const { keep, isConfirmed, follow, ...target } = optionsOf(ROUTES.setNamedPin, request.query)

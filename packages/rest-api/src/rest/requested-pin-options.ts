@@ -5,6 +5,7 @@ import { parsePinOptions } from '../http/pin-options.ts'
 import { parseQuery, type Query } from '../http/query.ts'
 import { parseRequestJson } from '../http/request-json.ts'
 import type { RestRequest } from '../http/rest-request.ts'
+import type { WriteParameters } from '../http/write-parameters.ts'
 
 const BODY_LIMIT = 64 * 1024
 const FORM = 'application/x-www-form-urlencoded'
@@ -19,8 +20,9 @@ function checkCid({ cid }: Readonly<Record<string, unknown>>, { params: { hash }
  * Reads pin options from the request body, which may be a JSON object or a URL-encoded form such as `curl -d` sends.
  * The Go implementation ignores the body.
  */
-async function optionsOfBody(request: RestRequest): Promise<Query> {
+async function optionsOfBody(request: RestRequest, others: WriteParameters | undefined): Promise<Query> {
   const text = new TextDecoder().decode(await request.body(BODY_LIMIT)).trim()
+  others?.rejectInBody(text)
   if (text.startsWith('{')) {
     try {
       const json = parseRequestJson(text)
@@ -35,11 +37,18 @@ async function optionsOfBody(request: RestRequest): Promise<Query> {
   return request.header('content-type').startsWith(FORM) ? withCanonicalNames(parseQuery(text), PIN_NAMES) : new Map()
 }
 
-/** Reads the options of a new pin from the query and the body. Throws BAD_REQUEST if they are invalid or conflict. */
-export async function requestedPinOptions(request: RestRequest, clock: Clock): Promise<PinOptions> {
+/**
+ * Reads the options of a new pin from the query and the body. Throws BAD_REQUEST if they are invalid or conflict, or if
+ * the body has one of the route's `others`, which only the query can have.
+ */
+export async function requestedPinOptions(
+  request: RestRequest,
+  clock: Clock,
+  others?: WriteParameters,
+): Promise<PinOptions> {
   const query = withCanonicalNames(request.query, PIN_NAMES)
   if (!request.hasBody) return parsePinOptions(query, clock, request.knownPeers)
-  const body = await optionsOfBody(request)
+  const body = await optionsOfBody(request, others)
   const all = new Map(query)
   for (const [name, value] of body) addTo(all, name, value)
   return parsePinOptions(all, clock, request.knownPeers)
