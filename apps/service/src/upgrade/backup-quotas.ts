@@ -4,9 +4,8 @@ import { holderOfFolder } from '@cluster/runtime/lock'
 import { type Finding, printable, warn } from '../doctor/finding.ts'
 import { clientOf } from '../status/own-client.ts'
 import { hasAccounts } from './accounts-marker.ts'
+import { allRequests } from './requests.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
-
-const PAGE = 1_000
 
 const EFFECT =
   'After the upgrade, a backup with the default of 7 versions keeps about 25. Each counts as a pin, and in full towards the bytes until `finalize-upgrade`. Afterwards, only the blocks that they share count once. `save` fails unless the quota has room for one more version than is kept'
@@ -35,13 +34,8 @@ export async function quotaFinding(client: Pick<RestClient, 'accounts' | 'reques
   const limited = new Set((await client.accounts()).filter(isLimited).map(({ name }) => name))
   if (limited.size === 0) return undefined
   const affected = new Set<string>()
-  let cursor: string | undefined
-  do {
-    const page = await client.requests({ limit: PAGE, cursor })
-    for (const request of page.requests)
-      if (limited.has(request.account) && hasOldDefault(request)) affected.add(printable(request.account))
-    cursor = page.next
-  } while (cursor !== undefined)
+  for await (const request of allRequests(client))
+    if (limited.has(request.account) && hasOldDefault(request)) affected.add(printable(request.account))
   if (affected.size === 0) return undefined
   return warn('quotas', `these accounts have backups and a quota: ${[...affected].join(', ')}. ${EFFECT}`, FIX)
 }

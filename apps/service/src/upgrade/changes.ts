@@ -5,12 +5,14 @@ import { type Finding, failed } from '../doctor/finding.ts'
 import { absentNetwork, absentScrubInterval, absentServe } from './absent-settings.ts'
 import { anonymousClients, otherWebsites } from './anonymous-access.ts'
 import { backupQuotas } from './backup-quotas.ts'
+import { bucketsInHosts } from './buckets-in-hosts.ts'
 import { certificateVariables } from './certificate-variables.ts'
 import { emptyVariables } from './empty-variables.ts'
 import { exposedBackups } from './exposed-backups.ts'
 import { foreignUploads } from './foreign-uploads.ts'
 import { dataFormatOf, isBefore } from './format-marker.ts'
 import { fullKubo } from './full-kubo.ts'
+import { keptVersions } from './kept-versions.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
 interface Change {
@@ -32,6 +34,8 @@ const CHANGES: readonly Change[] = [
   { release: '2.0.0', check: exposedBackups },
   { release: '2.0.0', check: backupQuotas },
   { release: '2.0.0', check: certificateVariables },
+  { release: '3.0.0', check: bucketsInHosts },
+  { release: '3.0.0', check: keptVersions },
 ]
 
 /** Warns of the changes that affect a peer, since the release that last used its data. */

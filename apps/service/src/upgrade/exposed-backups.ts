@@ -4,9 +4,8 @@ import { holderOfFolder } from '@cluster/runtime/lock'
 import { servesStrangers } from '../config/ipfs-network.ts'
 import { type Finding, printable, warn } from '../doctor/finding.ts'
 import { clientOf } from '../status/own-client.ts'
+import { allRequests } from './requests.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
-
-const PAGE = 1_000
 
 // Release 1.3.0 rejects the key `private_swarm` in service.json.
 const FIX =
@@ -62,11 +61,6 @@ const isAccepted = (client: RestClient): Promise<boolean> =>
   )
 
 async function hasSaved(client: RestClient): Promise<boolean> {
-  let cursor: string | undefined
-  do {
-    const page = await client.requests({ limit: PAGE, cursor })
-    if (page.requests.some((request) => pinMarks(request).savedFrom !== undefined)) return true
-    cursor = page.next
-  } while (cursor !== undefined)
+  for await (const request of allRequests(client)) if (pinMarks(request).savedFrom !== undefined) return true
   return false
 }
