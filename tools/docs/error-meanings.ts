@@ -70,6 +70,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   NOT_A_MEMBER: 'the peer is not in the peerset',
   PEER_AMBIGUOUS: 'a name or an ID prefix may refer to more than one peer',
   JOIN_REFUSED: "the cluster rejected this peer's request to join",
+  INVITATION_NEEDED: 'since a peer was removed, the cluster secret alone admits no peer',
   TOKEN_REFUSED: 'the join token is malformed, unknown, expired, used or revoked',
   INVITER_UNREACHABLE: 'the peer that created the join token cannot be reached',
   INVITATION_NOT_FOUND: 'no member has an invitation with this ID',

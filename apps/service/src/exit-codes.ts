@@ -58,6 +58,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   SECRET_MISMATCH: EXIT.config,
   NOT_A_MEMBER: EXIT.refused,
   JOIN_REFUSED: EXIT.joinRefused,
+  INVITATION_NEEDED: EXIT.joinRefused,
   TOKEN_REFUSED: EXIT.joinRefused,
   INVITER_UNREACHABLE: EXIT.network,
   INVITATION_NOT_FOUND: EXIT.refused,

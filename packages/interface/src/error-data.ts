@@ -98,6 +98,7 @@ export const ERROR_DATA = {
   NOT_A_MEMBER: z.object({ peer: z.string() }),
   PEER_AMBIGUOUS: z.object({ text: z.string(), candidates: z.string() }),
   JOIN_REFUSED: z.object({ address: z.string(), why: z.string() }),
+  INVITATION_NEEDED: z.object({ peer: z.string(), wasRemoved: z.boolean() }),
   TOKEN_REFUSED: z.object({ reason: z.enum(['malformed', 'unknown', 'expired', 'used', 'revoked']), why: z.string() }),
   INVITER_UNREACHABLE: z.object({
     peer: z.string(),

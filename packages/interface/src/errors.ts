@@ -329,6 +329,12 @@ export const ERRORS: ErrorTable = {
     text: ({ address, why }) => `${address} rejected the join request: ${why}`,
     fix: 'fix the cause, then restart this peer with --bootstrap. The failed join did not change the state of this peer',
   },
+  INVITATION_NEEDED: {
+    // Go peers and release 2.0.0 show only this text.
+    text: ({ peer, wasRemoved }) =>
+      `${peer} needs an invitation from \`peers invite\`: the cluster has backups, objects or accounts, and an administrator has removed ${wasRemoved ? 'this peer' : 'a peer that knows the secret'}`,
+    fix: 'to let this peer in, run `ipfs-cluster-ctl peers invite` on a member, and start this peer with `ipfs-cluster-service daemon --join TOKEN`',
+  },
   TOKEN_REFUSED: {
     text: ({ why }) => `the join token was refused: ${why}`,
     fix: 'run `ipfs-cluster-ctl peers invite` on a member, and copy the whole command that it prints',

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { Peer } from '@cluster/core'
-import { HostPubSub, onDuplicateIdentity, type RelayOptions } from '@cluster/host'
+import { HostPubSub, onDuplicateIdentity, type RelayOptions, secretFingerprint } from '@cluster/host'
 import { hostConfigOf } from '@cluster/host/section'
 import type { ClusterApi } from '@cluster/interface'
 import { type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
@@ -163,6 +163,7 @@ async function startDaemonPeer(
     ipfs: metrics?.count(ipfs.connector) ?? ipfs.connector,
     freeBytes: ipfs.freeBytes,
     freesChunks: true,
+    ...(config.cluster.secret && { secretId: secretFingerprint(config.cluster.secret) }),
     healthFacts: (replication) => facts.health(replication),
     requiresCredentials: early.accounts.requiresCredentials,
     onCredentialsRequired: early.requireCredentials,

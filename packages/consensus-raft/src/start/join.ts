@@ -184,6 +184,8 @@ export async function askToJoin(
       return
     } catch (err) {
       signal.throwIfAborted()
+      if (isClusterError(err, 'INVITATION_NEEDED'))
+        throw new ClusterError('JOIN_REFUSED', { address, why: err.message }, { cause: err, fix: err.fix })
       if (isOneOf(err, ['RPC_NOT_AUTHORIZED', 'WRONG_CLUSTER', 'BACKUPS_EXPOSED', 'OLD_RELEASE']))
         throw new ClusterError('JOIN_REFUSED', { address, why: errorText(err) }, { cause: err })
       const failure = `bootstrap to ${address} failed: ${errorText(err)}`
@@ -245,7 +247,7 @@ export async function expectMembership(
       throw new ClusterError(
         'JOIN_REFUSED',
         { address, why: 'that member no longer lists this peer in its peerset' },
-        { fix: 'unless this peer was removed on purpose, start it again with --bootstrap' },
+        { fix: 'unless this peer was removed on purpose, start it again with --join and a new token' },
       )
   }
 }

@@ -1,4 +1,5 @@
 import {
+  type AbortOptions,
   assertNotDiverged,
   ClusterError,
   type ConsensusSession,
@@ -34,6 +35,13 @@ export interface AssembledPeer<Session extends ConsensusSession = ConsensusSessi
    * peer has caught up with the log. With an incomplete pinset, the peer would unpin content that is still wanted.
    */
   startTasks(): Promise<void>
+  /**
+   * Whether knowing the cluster secret is still enough to be let in. It is false while a peer that an administrator has
+   * removed knows the secret, and the cluster has backups, objects or accounts.
+   */
+  secretAdmits(): Promise<boolean>
+  /** Invites a peer: it may join with `bootstrap` until an administrator removes it. */
+  admit(peer: PeerId, options?: AbortOptions): Promise<void>
   /** Applies those of the given settings that can change at runtime, and ignores the rest. */
   configure(settings: { readonly cluster: LiveSettings; readonly tags: TagsConfig | undefined }): void
 }
@@ -108,6 +116,8 @@ export async function assemblePeer<Session extends ConsensusSession>(
     internals: parts,
     cluster,
     local: wired.local,
+    secretAdmits: () => parts.admissions.secretAdmits(),
+    admit: (peer, options = {}) => parts.admissions.admit(peer, options),
     configure({ cluster: next, tags }) {
       for (const informer of parts.informers) if (informer instanceof TagsInformer && tags) informer.configure(tags)
       ownTags = tags?.tags ?? ownTags
@@ -121,6 +131,7 @@ export async function assemblePeer<Session extends ConsensusSession>(
         if (name === 'ping') refresh(peer === adapters.self ? undefined : [peer])
       })
       await parts.trustedNodes.start()
+      await parts.admissions.start()
       await parts.monitor.start()
       await session.start()
       refresh()

@@ -11,6 +11,7 @@ import type { DiskInformerDeps } from '../membership/monitor/informer/disk.ts'
 import type { MetricCodec } from '../membership/monitor/monitor.ts'
 import type { PubSub } from '../membership/monitor/pubsub.ts'
 import type { AdminStateStore } from '../membership/peers/admin-states.ts'
+import type { AdmissionFile } from '../membership/peers/admission-records.ts'
 import type { HostInfo } from '../membership/peers/deps.ts'
 import type { PeerConnections } from '../membership/peers/trusted-nodes.ts'
 
@@ -44,6 +45,10 @@ export interface PeerAdapters extends ReplicaStores, RaftAdapters {
   files?: JsonFiles
   /** Persists the drains and maintenance in place of `files`. */
   adminStates?: AdminStateStore
+  /** Identifies the cluster secret without revealing it. Removals close only the secret that the removed peer knew. */
+  secretId?: string
+  /** Whether a peer counts as invited, even after an administrator has removed it. */
+  isInvited?: (peer: PeerId) => Promise<boolean>
   /** Where to cache which pins a block belongs to, once a gateway has asked. If this is omitted, that is kept in memory. */
   blockIndexFolder?: string
   /**
@@ -96,6 +101,8 @@ export interface PeerSettings extends ConsensusSettings {
 export type PeerPorts = Omit<PeerAdapters, keyof RaftAdapters | 'ipfs' | 'remote' | 'pubsub'> & {
   ipfs: IpfsPort & IpfsRemoval
   workers: Workers
+  /** Where the records of admitted and removed peers are stored. The default is a file among `files`. */
+  admissionFile?: AdmissionFile
   remote: RemotePeers
   /** Chooses how metrics travel, given the other members. */
   pubsubOf: (others: () => readonly PeerId[], policy: ConsensusPolicy) => PubSub

@@ -1,4 +1,4 @@
-import { join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import {
   type AbortOptions,
   type Clock,
@@ -37,7 +37,7 @@ import { Lifecycle } from './lifecycle.ts'
 import { migrate } from './migrations.ts'
 import { type ClusterNetwork, standaloneNetwork } from './network.ts'
 import { refuseOldCluster, withoutOldPeers, withoutOldSenders } from './old-peers.ts'
-import type { PeerAdapters, PeerPorts } from './peer-adapters.ts'
+import type { PeerPorts } from './peer-adapters.ts'
 import { PeerFacts } from './peer-facts.ts'
 import type { ConsensusContext, ConsensusFactory, PeerOptions } from './peer-options.ts'
 import { replicationGuard } from './releases.ts'
@@ -256,13 +256,19 @@ async function open<Session extends ConsensusSession>(
   return { opened, policy, provider, offered }
 }
 
-type Stores = ReplicaStores & Pick<PeerAdapters, 'files' | 'blockIndexFolder'>
+type Stores = ReplicaStores & Pick<PeerPorts, 'files' | 'blockIndexFolder' | 'admissionFile'>
 
 /** The stores that belong to one pinset. They are in the provider's directory, so that they are replaced with it. */
 function storesIn(folder: DataFolder | undefined, deps: { clock: Clock; logger: Logger }): Stores {
   if (folder === undefined) return { ledger: new MemoryLedger() }
   const { path } = folder
-  return { ...replicaStoresIn(folder, deps), files: jsonFilesIn(path), blockIndexFolder: join(path, 'block-index') }
+  return {
+    ...replicaStoresIn(folder, deps),
+    files: jsonFilesIn(path),
+    blockIndexFolder: join(path, 'block-index'),
+    // A removed machine knows the secret whichever pinset follows, so this file is beside the directory.
+    admissionFile: { files: jsonFilesIn(dirname(path)), name: `${basename(path)}.admissions` },
+  }
 }
 
 function pubsubFactory(

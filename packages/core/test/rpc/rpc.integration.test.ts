@@ -209,6 +209,9 @@ class RecordingPeer implements Omit<LocalPeer, keyof PeerAnswers> {
   async invitations() {
     return [{ id: 'a1', peer: PEERS[0], state: 'used', expiresAt: 5, uses: 1, usedBy: [PEERS[1]] } as const]
   }
+  async admissions() {
+    return { [PEERS[1]]: 1 }
+  }
   async recordedNode() {
     return 'private'
   }

@@ -28,6 +28,7 @@ type Remote<Name extends keyof RemotePeers> = Pick<RemotePeers, Name>
 
 /** The calls that a Go peer is not sent. `replicaReport` is sent, since its refusal shows that a holder is alive. */
 const NOT_SENT_TO_GO = [
+  'admissions',
   'beginUpload',
   'blockGet',
   'blockOwners',
@@ -52,7 +53,8 @@ const NOT_SENT_TO_GO = [
 
 /** The reply that stands in for that of a peer without the method. */
 const DEFAULTS = {
-  // Such a peer has no invitations, orphans or history, and holds nothing for its downloads.
+  // Such a peer has no admission records, invitations, orphans or history, and holds nothing for its downloads.
+  admissions: {},
   downloads: [],
   invitations: [],
   revokeInvitation: undefined,

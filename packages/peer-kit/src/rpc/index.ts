@@ -1,3 +1,4 @@
+export { ADMISSIONS_MAX, type AdmissionCounts, admissionCounts } from './admissions.ts'
 export { type BlockOwner, type BlockOwners, OWNERS_MAX } from './block-owners.ts'
 export { DOWNLOADS_MAX } from './downloads.ts'
 export { FailureLog } from './failure-log.ts'

@@ -25,6 +25,7 @@ import {
   unary,
 } from '@cluster/rpc'
 import * as z from 'zod'
+import { ADMISSIONS_BYTES_MAX, decodeAdmissionCounts } from './admissions.ts'
 import { blockOwners } from './block-owners.ts'
 import { DOWNLOADS_MAX } from './downloads.ts'
 import { historyPage, historyRequest } from './history.ts'
@@ -409,6 +410,15 @@ export const peerMethods = defineMethods({
     reply: maybeText,
     access: 'trusted',
     replyBytesMax: 1_024,
+  }),
+  /** Exchanges the records of admitted and removed peers. Release 2.0.0 lacks this method. */
+  'Cluster.Admissions': unary({
+    as: 'admissions',
+    arg: json(decodeAdmissionCounts, JSON.stringify),
+    reply: json(decodeAdmissionCounts, JSON.stringify),
+    access: 'trusted',
+    argBytesMax: ADMISSIONS_BYTES_MAX,
+    replyBytesMax: ADMISSIONS_BYTES_MAX,
   }),
   /** Ends anonymous access to the peer's APIs. A peer that is starting or joining serves it too, and knows no members. */
   'Cluster.RequireCredentials': unary({

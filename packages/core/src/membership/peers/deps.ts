@@ -16,6 +16,7 @@ import type { ConsensusPolicy } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import type { AdminStates } from './admin-states.ts'
+import type { Admissions } from './admissions.ts'
 import type { BackupGuard } from './backup-guard.ts'
 import type { OwnIdentity } from './identity.ts'
 import type { PeerNames } from './peer-names.ts'
@@ -59,6 +60,7 @@ export interface PeersDeps {
   readonly holdings: { readonly lastSeen: { begin(members: readonly PeerId[]): void } }
   readonly consensus: Pick<ConsensusSession, 'divergence' | 'readiness'>
   readonly adminStates: AdminStates
+  readonly admissions: Pick<Admissions, 'admit' | 'checkJoin'>
   readonly backupGuard: Pick<BackupGuard, 'assertMayJoin'>
   readonly peerNames: Pick<PeerNames, 'list' | 'nameOf'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>

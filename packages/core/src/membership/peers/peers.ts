@@ -72,10 +72,23 @@ const unreachablePeer = ({ peerNames }: PeersDeps, peer: PeerId, err: unknown, h
  * but sets `error` in the result.
  */
 export async function addPeer(deps: PeersDeps, peer: PeerId, options: AbortOptions = {}): Promise<PeerInfo> {
-  const { peerSet, remote, self, clock } = deps
+  const { peerSet } = deps
   await deps.backupGuard.assertMayJoin(peer, options)
+  await deps.admissions.admit(peer, options)
   if (deps.consensus.readiness.isCaughtUp) deps.holdings.lastSeen.begin(peerSet.storagePeers())
   await peerSet.add(peer, options)
+  return memberInfo(deps, peer, options)
+}
+
+/** Adds a peer that has asked for it itself, and so has shown only the secret. Throws INVITATION_NEEDED. */
+export async function addJoiner(deps: PeersDeps, peer: PeerId, options: AbortOptions): Promise<PeerInfo> {
+  return (await deps.admissions.checkJoin(peer, options))
+    ? addPeer(deps, peer, options)
+    : memberInfo(deps, peer, options)
+}
+
+async function memberInfo(deps: PeersDeps, peer: PeerId, options: AbortOptions): Promise<PeerInfo> {
+  const { remote, self, clock } = deps
   if (peer === self) return ownInfo(deps, options)
   try {
     const info = await within(clock, PEER_TIMEOUT_MS, options, (to) => remote.id(peer, to))

@@ -15,7 +15,7 @@ import { assertWritable, logAdminState, logPeerRequest } from '@cluster/peer-kit
 import type { Link } from './connectivity.ts'
 import type { PeersDeps } from './deps.ts'
 import { connectGraph, indirectLinks } from './graph.ts'
-import { addPeer, allPeers, assertMember, ownInfo } from './peers.ts'
+import { addJoiner, addPeer, allPeers, assertMember, ownInfo } from './peers.ts'
 
 /** Lists and adds members, changes their admin states, and reads their logs and settings. */
 export class PeerService {
@@ -66,11 +66,12 @@ export class PeerService {
   /** Adds a peer on behalf of the peer `from`, also in follower mode. An untrusted peer may only add itself. */
   async addFor(from: PeerId, peer: PeerId, options: AbortOptions): Promise<PeerInfo> {
     // A peer that adds itself is logged later, once it has been added.
-    if (from !== peer) {
-      if (!this.#deps.peerSet.isTrusted(from))
-        throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.PeerAdd for another peer' })
-      logPeerRequest(this.#deps, 'add', peer, { by: { user: undefined, address: from } })
-    }
+    if (from === peer) return addJoiner(this.#deps, peer, options)
+    // A member that was down may still take a removed peer for a member.
+    await this.#deps.policy.catchUp(options)
+    if (!this.#deps.peerSet.isTrusted(from))
+      throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.PeerAdd for another peer' })
+    logPeerRequest(this.#deps, 'add', peer, { by: { user: undefined, address: from } })
     return addPeer(this.#deps, peer, options)
   }
 

@@ -4,7 +4,13 @@ import { formerPin } from '@cluster/replica'
 import { informersOf, ttlsOf } from '../../membership/monitor/informer/informers.ts'
 import { PubSubMonitor } from '../../membership/monitor/monitor.ts'
 import { BackupGuard } from '../../membership/peers/backup-guard.ts'
-import { AdminStates, InvitationService, OwnIdentity, pingLifetimeMs } from '../../membership/peers/index.ts'
+import {
+  AdminStates,
+  Admissions,
+  InvitationService,
+  OwnIdentity,
+  pingLifetimeMs,
+} from '../../membership/peers/index.ts'
 import { PeerNames } from '../../membership/peers/peer-names.ts'
 import { SwarmLinks } from '../../membership/peers/swarms.ts'
 import { TrustedNodes } from '../../membership/peers/trusted-nodes.ts'
@@ -15,7 +21,17 @@ import type { CommonParts } from './common.ts'
 export interface MembershipInputs {
   readonly ports: Pick<
     PeerPorts,
-    'logger' | 'workers' | 'files' | 'adminStates' | 'freeBytes' | 'pubsubOf' | 'metricCodec' | 'connections'
+    | 'logger'
+    | 'workers'
+    | 'files'
+    | 'adminStates'
+    | 'freeBytes'
+    | 'pubsubOf'
+    | 'metricCodec'
+    | 'connections'
+    | 'admissionFile'
+    | 'secretId'
+    | 'isInvited'
   >
   readonly config: Pick<
     PeerSettings,
@@ -32,6 +48,7 @@ interface MonitorParts {
 
 export interface MembershipParts extends MonitorParts {
   readonly adminStates: AdminStates
+  readonly admissions: Admissions
   readonly identity: OwnIdentity
   readonly peerNames: PeerNames
   readonly links: SwarmLinks
@@ -98,7 +115,39 @@ export function wireMembership(inputs: MembershipInputs): MembershipParts {
   })
   const invitations = new InvitationService({ self, policy, host, peerSet, remote, consensus, clock })
   const backupGuard = wireBackupGuard(inputs, peerNames)
-  return { adminStates, identity, informers, monitor, peerNames, links, trustedNodes, invitations, backupGuard }
+  const admissions = wireAdmissions(inputs)
+  return {
+    adminStates,
+    admissions,
+    identity,
+    informers,
+    monitor,
+    peerNames,
+    links,
+    trustedNodes,
+    invitations,
+    backupGuard,
+  }
+}
+
+function wireAdmissions({ ports, common }: MembershipInputs): Admissions {
+  const { self, clock, remote, isConnected, logger, consensus, policy } = common
+  const { connections, workers, files, secretId = '', isInvited } = ports
+  const file = ports.admissionFile ?? { files, name: 'admissions.json' }
+  return new Admissions({
+    self,
+    consensus,
+    policy,
+    remote,
+    file,
+    secretId,
+    isInvited,
+    connections,
+    isConnected,
+    workers,
+    clock,
+    logger,
+  })
 }
 
 function wireBackupGuard({ ports, common }: MembershipInputs, peerNames: PeerNames): BackupGuard {

@@ -49,6 +49,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
   const replication = wireReplication({ ports, config, common, membership, storage })
   const stored = [
     membership.adminStates,
+    membership.admissions,
     membership.peerNames,
     membership.backupGuard,
     common.steadyClock,
@@ -72,6 +73,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     streams: [common.changes, services.accounts],
     rest: [
       membership.trustedNodes,
+      membership.admissions,
       membership.backupGuard,
       services.publishing,
       storage.checker,

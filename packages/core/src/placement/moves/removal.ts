@@ -29,6 +29,8 @@ interface RemovalOptions extends AbortOptions {
    * peers must then hold that pin.
    */
   readonly isLenient?: boolean
+  /** This peer leaves of its own accord, and so may return. */
+  readonly isVoluntary?: boolean
 }
 
 interface Assessment extends Departure {
@@ -53,6 +55,7 @@ export async function* removePeer(
   assertRemovable(deps, peer)
   await policy.catchUp(options)
   if (!isMember(deps, peer)) {
+    await recordDeparture(deps, peer, options)
     // Clean up any admin records and addresses left from a former member.
     await expel(deps, peer, options)
     deps.logger.warn('the peer to remove is not a member', { peer })
@@ -72,6 +75,7 @@ export async function* removePeer(
   let warning = isAbrupt && { lastReplicas: first.lastReplicas }
   try {
     if (warning) yield [{ ...counter.updateOf(first), moved: 0, isRemoved: false, ...warning }]
+    await recordDeparture(deps, peer, options)
     for (const what of LEAVE_STATES) await adminStates.set(what, peer, NEVER_EXPIRES, { isLenient })
     const steps: AsyncIterable<PeerRemoval> = isAbrupt
       ? abruptly(deps, peer, counter, first, options)
@@ -87,6 +91,13 @@ export async function* removePeer(
   }
   const moved = Math.max(0, counter.total - first.short.count)
   yield [{ isRemoved: true, moved, pending: isAbrupt ? moved : 0, ...shortageOf(first), ...warning }]
+}
+
+/** A peer that an administrator is already removing does not leave of its own accord. */
+async function recordDeparture(deps: PlacementDeps, peer: PeerId, options: RemovalOptions): Promise<void> {
+  const { admissions, adminStates } = deps
+  if (!options.isVoluntary) await admissions.recordRemoval(peer, options)
+  else if (isMember(deps, peer) && !adminStates.has('leave', peer)) await admissions.recordOwnLeave(options)
 }
 
 const isMember = ({ peerSet }: PlacementDeps, peer: PeerId): boolean => peerSet.storagePeers().includes(peer)
@@ -220,7 +231,7 @@ export async function leaveOrStay(deps: PlacementDeps, reconciler: Reconciler, o
   const withdraw = withdrawalOf(deps, deps.self)
   let last: PeerRemoval | undefined
   try {
-    for await ([last] of removePeer(deps, reconciler, deps.self, { ...options, isLenient: true }));
+    for await ([last] of removePeer(deps, reconciler, deps.self, { ...options, isLenient: true, isVoluntary: true }));
   } catch (err) {
     await withdraw()
     if (last === undefined || !options.signal?.aborted) throw err

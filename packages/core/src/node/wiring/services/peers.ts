@@ -16,7 +16,7 @@ export function wirePeers(inputs: ServiceInputs): PeerParts {
   const { self, version, clock, remote, addresses, host } = inputs.common
   const { isConnected, settings, logger, consensus, peerSet, policy } = inputs.common
   const { capacity } = inputs.capacity
-  const { adminStates, identity, informers, monitor, peerNames, backupGuard } = inputs.membership
+  const { adminStates, admissions, identity, informers, monitor, peerNames, backupGuard } = inputs.membership
   const { gatedTracker, watchedIpfs } = inputs.storage
   const { holdings, connectivity } = inputs.replication
   const peersDeps: PeersDeps = {
@@ -29,6 +29,7 @@ export function wirePeers(inputs: ServiceInputs): PeerParts {
     holdings,
     consensus,
     adminStates,
+    admissions,
     peerNames,
     backupGuard,
     monitor,

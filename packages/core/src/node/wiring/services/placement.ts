@@ -7,7 +7,7 @@ export function wirePlacement(inputs: ServiceInputs, peers: PeerService): Placem
   const { self, clock, remote, addresses, isConnected, isDisconnected, settings, logger, consensus } = inputs.common
   const { history, peerSet, gatedPinset, changes, policy, needs, failureLog } = inputs.common
   const { capacity } = inputs.capacity
-  const { adminStates, monitor } = inputs.membership
+  const { adminStates, admissions, monitor } = inputs.membership
   const { blockStore, gatedTracker, watchedIpfs } = inputs.storage
   const { allocator, holdings, connectivity, inFlight, metricsTimedOutAt, awaitedOutages } = inputs.replication
   return new Placement({
@@ -38,6 +38,7 @@ export function wirePlacement(inputs: ServiceInputs, peers: PeerService): Placem
     // To remove a peer, also:
     tracker: gatedTracker,
     peers,
+    admissions,
     addresses,
     history,
     changes,

@@ -1,0 +1,96 @@
+import type { Logger, PeerId } from '@cluster/interface'
+import { ADMISSIONS_MAX, type AdmissionCounts, admissionCounts } from '@cluster/peer-kit/rpc'
+import { type JsonFiles, SavedState } from '@cluster/runtime'
+import * as z from 'zod'
+
+/** The counts of former secrets are kept, so that one start with a wrong secret loses none. */
+const saved = z.strictObject({ format: z.literal(1), bySecret: z.record(z.string(), admissionCounts) })
+type Saved = z.infer<typeof saved>
+
+export interface AdmissionFile {
+  readonly files: JsonFiles | undefined
+  readonly name: string
+}
+
+export interface AdmissionRecordsDeps {
+  readonly file: AdmissionFile
+  readonly secretId: string
+  readonly logger: Logger
+}
+
+const isRemoval = (count: number | undefined): boolean => count !== undefined && count % 2 === 1
+
+/** This peer's copy of who has been admitted or removed under the current secret. Copies converge in any order. */
+export class AdmissionRecords {
+  readonly #deps: AdmissionRecordsDeps
+  readonly #state: SavedState<Saved>
+  readonly #counts = new Map<PeerId, number>()
+  #bySecret: Saved['bySecret'] = {}
+
+  constructor(deps: AdmissionRecordsDeps) {
+    this.#deps = deps
+    this.#state = new SavedState(deps.file.files, deps.file.name, saved)
+  }
+
+  async load(): Promise<void> {
+    const { secretId, logger } = this.#deps
+    try {
+      this.#bySecret = (await this.#state.read(undefined))?.bySecret ?? {}
+      this.merge(this.#bySecret[secretId] ?? {})
+    } catch (err) {
+      logger.warn('cannot read which peers were removed; if no other member knows, repeat `peers rm` for each', { err })
+    }
+  }
+
+  get counts(): AdmissionCounts {
+    return Object.fromEntries(this.#counts)
+  }
+
+  get removed(): readonly PeerId[] {
+    return [...this.#counts.keys()].filter((peer) => this.isRemoved(peer))
+  }
+
+  get hasEverRemoved(): boolean {
+    return this.#counts.values().some((count) => count > 0)
+  }
+
+  isRemoved(peer: PeerId): boolean {
+    return isRemoval(this.#counts.get(peer))
+  }
+
+  isAdmitted(peer: PeerId): boolean {
+    return this.#counts.has(peer) && !this.isRemoved(peer)
+  }
+
+  admit(peer: PeerId): void {
+    const count = this.#counts.get(peer) ?? 0
+    this.merge({ [peer]: isRemoval(count) ? count + 1 : count })
+  }
+
+  remove(peer: PeerId): void {
+    const count = this.#counts.get(peer) ?? 0
+    this.merge({ [peer]: isRemoval(count) ? count : count + 1 })
+  }
+
+  /** Returns whether that has brought news of a removal, or of its end. */
+  merge(counts: AdmissionCounts): boolean {
+    const later = Object.entries(counts).filter(([peer, count]) => count > (this.#counts.get(peer) ?? -1))
+    for (const [peer, count] of later) this.#counts.set(peer, count)
+    // Only a peer that was never removed can be forgotten. It then needs an invitation, like a new one.
+    for (const [peer, count] of this.#counts) {
+      if (this.#counts.size <= ADMISSIONS_MAX) break
+      if (count === 0) this.#counts.delete(peer)
+    }
+    return later.some(([, count]) => count > 0)
+  }
+
+  /** Throws DISK_FAILED. */
+  async save(): Promise<void> {
+    if (this.#counts.size === 0) return
+    await this.#state.write({ format: 1, bySecret: { ...this.#bySecret, [this.#deps.secretId]: this.counts } })
+  }
+
+  settled(): Promise<void> {
+    return this.#state.settled()
+  }
+}

@@ -1,0 +1,140 @@
+import {
+  type AbortOptions,
+  type Clock,
+  ClusterError,
+  type ConsensusSession,
+  errorText,
+  type Logger,
+  type PeerId,
+  type Startable,
+} from '@cluster/interface'
+import { type AdmissionCounts, callOrDefault, type RemotePeers } from '@cluster/peer-kit/rpc'
+import { callAll, type Loop, type Workers } from '@cluster/runtime'
+import type { AdmissionRecords } from './admission-records.ts'
+import type { PeerConnections } from './trusted-nodes.ts'
+
+/** How often a failed exchange is repeated, and new members are looked for. A run without either sends nothing. */
+const INTERVAL_MS = 5_000
+const CALL_TIMEOUT_MS = 5_000
+
+export interface AdmissionSyncDeps {
+  readonly self: PeerId
+  readonly consensus: Pick<ConsensusSession, 'peers' | 'status'>
+  readonly remote: Pick<RemotePeers, 'admissions'>
+  readonly connections: PeerConnections | undefined
+  readonly isConnected: (peer: PeerId) => boolean
+  readonly workers: Workers
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/** Keeps the members' admission records the same. In an exchange, both sides merge all records of the other. */
+export class AdmissionSync implements Startable {
+  readonly #deps: AdmissionSyncDeps
+  readonly #records: AdmissionRecords
+  readonly #loop: Loop
+  /** The members with which an exchange has succeeded since they connected, and since the last news of a removal. */
+  #synced = new Set<PeerId>()
+  /** The first exchange that `hearFromAll` has had with each member since it connected. */
+  readonly #heard = new Map<PeerId, Promise<unknown>>()
+  #unsubscribe: (() => void) | undefined
+
+  constructor(deps: AdmissionSyncDeps, records: AdmissionRecords) {
+    this.#deps = deps
+    this.#records = records
+    const run = async (signal: AbortSignal) => {
+      if (!records.hasEverRemoved) return
+      const behind = this.#connected().filter((peer) => !this.#synced.has(peer))
+      await this.#exchange(behind, { signal })
+    }
+    this.#loop = deps.workers.add({ name: 'telling the members of removed peers', intervalMs: INTERVAL_MS, run })
+  }
+
+  async start(): Promise<void> {
+    this.#unsubscribe = this.#deps.connections?.onConnect((peer) => {
+      if (peer === undefined) return
+      this.#heard.delete(peer)
+      if (this.#synced.delete(peer)) this.#loop.trigger()
+    })
+    await this.#loop.start()
+  }
+
+  async stop(): Promise<void> {
+    this.#unsubscribe?.()
+    await this.#loop.stop()
+    await this.#records.settled()
+  }
+
+  /** Serves an exchange that another member has started. */
+  async answer(theirs: AdmissionCounts): Promise<AdmissionCounts> {
+    await this.#merge(theirs)
+    return this.#records.counts
+  }
+
+  /** Asks each connected member once per connection, so that a peer that was down learns what it has missed. */
+  async hearFromAll(): Promise<void> {
+    const connected = this.#connected()
+    const unheard = connected.filter((peer) => !this.#heard.has(peer))
+    const exchange = this.#exchange(unheard, {})
+    for (const peer of unheard) this.#heard.set(peer, exchange)
+    await Promise.all(connected.map((peer) => this.#heard.get(peer)))
+  }
+
+  /** Exchanges the records with all connected members. The worker gets to those that do not answer. */
+  withAll(options: AbortOptions): Promise<ReadonlySet<PeerId>> {
+    this.#synced = new Set()
+    return this.#exchange(this.#connected(), options)
+  }
+
+  /**
+   * Like `withAll`, but a majority of the voters must take part, so that a later call on any peer meets one of them. A
+   * peer with broken links may reach only the leader, which passes news on. Throws PEER_UNREACHABLE.
+   */
+  async withQuorum(options: AbortOptions): Promise<void> {
+    const { self, consensus } = this.#deps
+    const answered = await this.withAll(options)
+    const [voters, { leader }] = [consensus.peers.voters(), consensus.status()]
+    const silent = voters.filter((peer) => peer !== self && !answered.has(peer))
+    if (silent.length * 2 < voters.length || (leader !== undefined && answered.has(leader))) return
+    const attempts = silent.map((peer) => ({ address: `/p2p/${peer}`, error: 'no reply' }))
+    throw new ClusterError('PEER_UNREACHABLE', { peer: 'a majority of the voters', attempts })
+  }
+
+  /** A peer with a full disk still holds the records in memory, and gets them from the others after a restart. */
+  save(): Promise<void> {
+    return this.#records.save().catch((err: unknown) => this.#deps.logger.error(errorText(err)))
+  }
+
+  #connected(): readonly PeerId[] {
+    const { self, consensus, isConnected } = this.#deps
+    return consensus.peers.storagePeers().filter((peer) => peer !== self && isConnected(peer))
+  }
+
+  /** Returns the peers that have answered. Go peers and release 2.0.0 lack the call, and count as having no records. */
+  async #exchange(peers: readonly PeerId[], { signal }: AbortOptions): Promise<ReadonlySet<PeerId>> {
+    const { remote, clock, logger } = this.#deps
+    const answered = new Set<PeerId>()
+    if (peers.length === 0) return answered
+    // If news arrives meanwhile, this set is replaced, since these calls do not carry it.
+    const [ours, synced] = [this.#records.counts, this.#synced]
+    const call = (peer: PeerId, to: AbortOptions) => callOrDefault(remote, 'admissions', peer, ours, to)
+    for await (const reply of callAll(peers, call, { clock, signal, limitMs: CALL_TIMEOUT_MS })) {
+      if ('error' in reply) {
+        logger.debug('cannot exchange the records of removed peers', { peer: reply.peer, err: reply.error })
+        continue
+      }
+      await this.#merge(reply.value)
+      for (const set of [answered, synced]) set.add(reply.peer)
+    }
+    signal?.throwIfAborted()
+    return answered
+  }
+
+  async #merge(theirs: AdmissionCounts): Promise<void> {
+    if (this.#records.merge(theirs)) {
+      this.#synced = new Set()
+      this.#loop.trigger()
+    }
+    await this.save()
+  }
+}
