@@ -67,7 +67,7 @@ export const localPeerOf = (deps: LocalPeerDeps, features: Features): LocalPeer 
     recordedRelease: async (peer) => deps.releases.recorded(peer),
     recordedNode: async (peer) => deps.backupGuard.nodes.recorded(peer),
     links: (silent, options) => ownLinks(peersDeps, silent, options),
-    admissions: (theirs) => deps.admissions.answer(theirs),
+    admissions: (theirs, options) => deps.admissions.answer(theirs, options),
     peerAdd: (added, { from, ...options }) => peers.addFor(from, added, options),
     peerRemove: (removed, { from, ...options }) =>
       placement.removeFor(removed, { ...options, by: { user: undefined, address: from } }),

@@ -531,6 +531,7 @@ describe('peer RPC', () => {
 
   test('returns a pin explanation with every field', async () => {
     expect(await remote.explain(to, cidOf(1))).toEqual(EXPLANATION)
+    expect(await remote.admissions(to, { [PEERS[0]]: 2 })).toEqual(await local.admissions())
     expect(await remote.peerLog(to)).toEqual(await local.peerLog())
     expect(await remote.peerConfig(to)).toEqual(await local.peerConfig())
     expect(await remote.invitations(to)).toEqual(await local.invitations())

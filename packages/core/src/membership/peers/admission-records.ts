@@ -72,16 +72,22 @@ export class AdmissionRecords {
     this.merge({ [peer]: isRemoval(count) ? count : count + 1 })
   }
 
-  /** Returns whether that has brought news of a removal, or of its end. */
-  merge(counts: AdmissionCounts): boolean {
-    const later = Object.entries(counts).filter(([peer, count]) => count > (this.#counts.get(peer) ?? -1))
-    for (const [peer, count] of later) this.#counts.set(peer, count)
+  /** What a merge of these counts would change. */
+  newsIn(counts: AdmissionCounts): Record<'removals' | 'admissions', AdmissionCounts> {
+    const later = this.#later(counts)
+    return {
+      removals: Object.fromEntries(later.filter(([, count]) => isRemoval(count))),
+      admissions: Object.fromEntries(later.filter(([, count]) => !isRemoval(count))),
+    }
+  }
+
+  merge(counts: AdmissionCounts): void {
+    for (const [peer, count] of this.#later(counts)) this.#counts.set(peer, count)
     // Only a peer that was never removed can be forgotten. It then needs an invitation, like a new one.
     for (const [peer, count] of this.#counts) {
       if (this.#counts.size <= ADMISSIONS_MAX) break
       if (count === 0) this.#counts.delete(peer)
     }
-    return later.some(([, count]) => count > 0)
   }
 
   /** Throws DISK_FAILED. */
@@ -92,5 +98,9 @@ export class AdmissionRecords {
 
   settled(): Promise<void> {
     return this.#state.settled()
+  }
+
+  #later(counts: AdmissionCounts): [PeerId, number][] {
+    return Object.entries(counts).filter(([peer, count]) => count > (this.#counts.get(peer) ?? -1))
   }
 }

@@ -8,18 +8,22 @@ import {
   type PeerId,
   type Startable,
 } from '@cluster/interface'
+import type { ConsensusPolicy } from '@cluster/peer-kit'
 import { type AdmissionCounts, callOrDefault, type RemotePeers } from '@cluster/peer-kit/rpc'
+import type { CallerOptions } from '@cluster/rpc'
 import { callAll, type Loop, type Workers } from '@cluster/runtime'
 import type { AdmissionRecords } from './admission-records.ts'
 import type { PeerConnections } from './trusted-nodes.ts'
 
 /** How often a failed exchange is repeated, and new members are looked for. A run without either sends nothing. */
 const INTERVAL_MS = 5_000
-const CALL_TIMEOUT_MS = 5_000
+/** Two rounds of calls must fit into the ten seconds that a new peer waits for the answer to its token. */
+const CALL_TIMEOUT_MS = 3_000
 
 export interface AdmissionSyncDeps {
   readonly self: PeerId
   readonly consensus: Pick<ConsensusSession, 'peers' | 'status'>
+  readonly policy: Pick<ConsensusPolicy, 'catchUp'>
   readonly remote: Pick<RemotePeers, 'admissions'>
   readonly connections: PeerConnections | undefined
   readonly isConnected: (peer: PeerId) => boolean
@@ -66,8 +70,8 @@ export class AdmissionSync implements Startable {
   }
 
   /** Serves an exchange that another member has started. */
-  async answer(theirs: AdmissionCounts): Promise<AdmissionCounts> {
-    await this.#merge(theirs)
+  async answer(theirs: AdmissionCounts, { from, ...options }: CallerOptions): Promise<AdmissionCounts> {
+    await this.#merge(theirs, from, options)
     return this.#records.counts
   }
 
@@ -117,21 +121,31 @@ export class AdmissionSync implements Startable {
     if (peers.length === 0) return answered
     // If news arrives meanwhile, this set is replaced, since these calls do not carry it.
     const [ours, synced] = [this.#records.counts, this.#synced]
-    const call = (peer: PeerId, to: AbortOptions) => callOrDefault(remote, 'admissions', peer, ours, to)
+    const call = async (peer: PeerId, to: AbortOptions) =>
+      this.#merge(await callOrDefault(remote, 'admissions', peer, ours, to), peer, to)
     for await (const reply of callAll(peers, call, { clock, signal, limitMs: CALL_TIMEOUT_MS })) {
-      if ('error' in reply) {
-        logger.debug('cannot exchange the records of removed peers', { peer: reply.peer, err: reply.error })
-        continue
-      }
-      await this.#merge(reply.value)
-      for (const set of [answered, synced]) set.add(reply.peer)
+      if ('value' in reply) for (const set of [answered, synced]) set.add(reply.peer)
+      else logger.debug('cannot exchange the records of removed peers', { peer: reply.peer, err: reply.error })
     }
     signal?.throwIfAborted()
     return answered
   }
 
-  async #merge(theirs: AdmissionCounts): Promise<void> {
-    if (this.#records.merge(theirs)) {
+  /** A peer that was down may take a removed one for a member. So it catches up before it believes an admission. */
+  async #merge(theirs: AdmissionCounts, from: PeerId, options: AbortOptions): Promise<void> {
+    const { policy, consensus } = this.#deps
+    const { removals, admissions } = this.#records.newsIn(theirs)
+    await this.#apply(removals)
+    if (Object.keys(admissions).length === 0) return
+    await policy.catchUp(options)
+    if (consensus.peers.storagePeers().includes(from)) await this.#apply(admissions)
+  }
+
+  async #apply(news: AdmissionCounts): Promise<void> {
+    const counts = Object.values(news)
+    if (counts.length === 0) return
+    this.#records.merge(news)
+    if (counts.some((count) => count > 0)) {
       this.#synced = new Set()
       this.#loop.trigger()
     }

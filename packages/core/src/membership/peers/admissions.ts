@@ -4,6 +4,7 @@ import { formerPrivateContent, privateContent, Tables } from '@cluster/accounts'
 import { type AbortOptions, ClusterError, type ConsensusSession, type PeerId, type Startable } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import type { AdmissionCounts } from '@cluster/peer-kit/rpc'
+import type { CallerOptions } from '@cluster/rpc'
 import { AdmissionRecords, type AdmissionRecordsDeps } from './admission-records.ts'
 import { AdmissionSync, type AdmissionSyncDeps } from './admission-sync.ts'
 
@@ -42,8 +43,8 @@ export class Admissions implements Startable {
     return this.#sync.stop()
   }
 
-  answer(theirs: AdmissionCounts): Promise<AdmissionCounts> {
-    return this.#sync.answer(theirs)
+  answer(theirs: AdmissionCounts, options: CallerOptions): Promise<AdmissionCounts> {
+    return this.#sync.answer(theirs, options)
   }
 
   /** Whether knowing the cluster secret is still enough to be let in. It needs no leader. */
