@@ -377,9 +377,7 @@ describe('doctor', () => {
     await new RaftFolder(join(folder, 'raft')).rememberRemoval()
     const { code, about } = await doctor(folder)
     expect(code).toBe(1)
-    expect(about('state')[0]).toMatch(
-      /^FAIL .*was removed from its cluster.*Fix: to rejoin, start this peer with --bootstrap/,
-    )
+    expect(about('state')[0]).toMatch(/^FAIL .*was removed from its cluster.*Fix: to rejoin, .*--join/)
   })
 
   it('explains how the next start handles an interrupted import', async () => {

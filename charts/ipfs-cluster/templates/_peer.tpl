@@ -60,6 +60,8 @@ exec ipfs-cluster-service daemon $join
   valueFrom: { configMapKeyRef: { name: {{ .Release.Name }}-peers, key: replicas } }
 - name: CLUSTER_IDENTITYSEED
   valueFrom: { secretKeyRef: { name: {{ quote $secret }}, key: seed } }
+# After a removal, the secret alone may admit no peer, and a new pod has no join token.
+- { name: CLUSTER_INVITESEEDED, value: "true" }
 - name: CLUSTER_RESTAPI_BASICAUTHCREDENTIALS
   valueFrom: { secretKeyRef: { name: {{ quote $secret }}, key: credentials } }
 # For ipfs-cluster-ctl in `kubectl exec`.

@@ -366,7 +366,7 @@ export const ERRORS: ErrorTable = {
   REMOVED: {
     text: () =>
       'this peer was removed from its cluster, or left it, so it will not start a new cluster. Its old state is kept',
-    fix: 'to rejoin, start this peer with --bootstrap and the address of a member, or with --join and a new token. To start a new, empty cluster instead, run `state cleanup` first',
+    fix: 'to rejoin, run `ipfs-cluster-ctl peers invite` on a member, and start this peer with --join and that token. A peer that has left by itself needs only --bootstrap and the address of a member. To start a new, empty cluster instead, run `state cleanup` first',
   },
   LOG_MISSING: {
     text: ({ peers, address, doAnswer }) =>
@@ -525,7 +525,7 @@ export const ERRORS: ErrorTable = {
   },
   DATA_DAMAGED: {
     text: ({ file, offset, why }) => `${file} is corrupt at byte ${offset}: ${why}`,
-    fix: 'with raft, remove this peer from the cluster (`ipfs-cluster-ctl peers rm` on another peer). Run `state cleanup` here (the old data is renamed, not deleted), and rejoin with --bootstrap. If this is the only peer, save the pins with `state export --damaged`, and import them after the cleanup',
+    fix: 'with raft, remove this peer from the cluster (`ipfs-cluster-ctl peers rm` on another peer). Run `state cleanup` here (the old data is renamed, not deleted), and rejoin with --join and a new token. If this is the only peer, save the pins with `state export --damaged`, and import them after the cleanup',
   },
   BACKUP_DAMAGED: {
     text: ({ file, why }) => `${file} is not an intact backup: ${why}`,

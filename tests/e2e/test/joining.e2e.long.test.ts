@@ -202,9 +202,7 @@ describe('removed members', () => {
       const before = b.log.length
       b.start()
       expect(await b.exited()).toBe(7)
-      expect(b.log.slice(before)).toMatch(
-        /was removed from its cluster, or left it.* Fix: to rejoin, start this peer with --bootstrap/,
-      )
+      expect(b.log.slice(before)).toMatch(/was removed from its cluster, or left it.* Fix: to rejoin, .*--join/)
     }
     expect(await backupsOf(b)).toEqual(['raft.old.0'])
     b.start({ args: ['--bootstrap', a.address] })

@@ -11,6 +11,7 @@ const OTHER_VARIABLES = [
   'CLUSTER_IDENTITYSEED',
   'CLUSTER_IDENTITYINDEX',
   'CLUSTER_BOOTSTRAPEXPECT',
+  'CLUSTER_INVITESEEDED',
 ]
 
 /** Variables that Kubernetes and Docker set for a service named `cluster` or `cluster-…`. */

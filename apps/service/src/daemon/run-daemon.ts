@@ -11,6 +11,7 @@ import { withHashedPasswords } from '../config/shared-settings.ts'
 import type { Settings } from '../config/show.ts'
 import { validateConfig } from '../config/validate.ts'
 import { during, Failure, rootCauseOf } from '../failure.ts'
+import { invitedBySeed } from '../init/from-seed.ts'
 import { parsePeers } from '../init/peers.ts'
 import { lockPeer } from '../lock-peer.ts'
 import type { RunningPeer, RunPeerOptions } from '../peer/run-peer.ts'
@@ -93,6 +94,7 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
       ...start,
       ...former,
       leaveOnShutdown: effective.cluster.leave_on_shutdown,
+      isInvited: invitedBySeed(session.env),
       stop: options.stop,
       logger: session.logger,
       logTail: () => session.logTail?.lines ?? [],

@@ -25,12 +25,17 @@ import { copySettings, mustRequireCredentials } from '../invitations/settings.ts
 import { lockPeer } from '../lock-peer.ts'
 import { backupOf } from './new-identity.ts'
 
+interface JoiningSession extends Session {
+  /** Whether the directory may hold the state of the cluster that has removed this peer. */
+  readonly hasStaleState?: boolean
+}
+
 /** Throws if the directory belongs to a peer already. `--force` replaces a configuration, but never a pinset. */
 export async function rejectUsedFolder(
-  { folder, force }: Session,
+  { folder, force, hasStaleState }: JoiningSession,
   raft = new RaftFolder(join(folder, 'raft')),
 ): Promise<void> {
-  if (await raft.hasContent())
+  if (!hasStaleState && (await raft.hasContent()))
     throw new UsageError(
       `${raft.path} holds the state of a cluster. Fix: use another directory with --config, or run \`state cleanup\` (on a cloned machine, \`reset\`) and then \`daemon --join\``,
     )
@@ -143,7 +148,7 @@ export function checkJoiningConfig(config: ServiceConfig, offer: Offer, env: Env
  * again for the same peer. It is removed if the token is refused after all, because another machine was faster.
  */
 export async function redeemInto(
-  session: Session,
+  session: JoiningSession,
   created: Identity | undefined,
   token: Pick<CheckedToken, 'redeem'>,
   write: (offer: Offer) => Promise<void>,

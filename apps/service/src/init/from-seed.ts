@@ -3,6 +3,7 @@ import { UsageError } from '@cluster/cli'
 import type { PeerId } from '@cluster/interface'
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
+import type { Environment } from '../config/environment.ts'
 import type { Identity } from '../identity.ts'
 
 const SEED_MIN = 32
@@ -56,6 +57,21 @@ export async function fromSeed({ seed, index, expect }: SeedOptions): Promise<Se
     identity: first[own] ?? (await identityOf(text, own)),
     secret: derived(text, 'secret').toString('hex'),
     initialPeers: first.map(({ id }) => id),
+  }
+}
+
+/**
+ * With CLUSTER_INVITESEEDED, every peer of the seed counts as invited. The Helm chart sets it, since its new pods have no
+ * token, and keeps a removed pod from restarting by other means. Whoever has the seed has the members' keys anyway.
+ */
+export function invitedBySeed(env: Environment): ((peer: PeerId) => Promise<boolean>) | undefined {
+  const seed = env.CLUSTER_IDENTITYSEED?.trim()
+  if (env.CLUSTER_INVITESEEDED !== 'true' || !seed) return undefined
+  const derive = () => Promise.all(Array.from({ length: PEERS_MAX }, async (_, i) => (await identityOf(seed, i)).id))
+  let ids: Promise<readonly PeerId[]> | undefined
+  return async (peer) => {
+    ids ??= derive()
+    return (await ids).includes(peer)
   }
 }
 

@@ -75,6 +75,8 @@ export interface InitOptions {
   join?: string | undefined
   /** Set by `daemon --join`, which keeps the local settings of an existing service.json. */
   isStarting?: boolean
+  /** Set by `daemon --join` for a peer that was removed while it was down. Its start sets the old state aside. */
+  hasStaleState?: boolean
   seed: SeedOptions
   randomPorts: boolean
   say(text: string): void
@@ -137,10 +139,10 @@ async function initialiseByToken(
   token: string,
   { seeded, ...kinds }: Kinds & Pick<Choices, 'seeded'>,
 ): Promise<void> {
-  const { say, isStarting = false } = options
+  const { say, isStarting = false, hasStaleState = false } = options
   const { folder, env } = options.session
   const keepsConfig = isStarting && existsSync(join(folder, CONFIG_FILE))
-  const session = { ...options.session, force: options.session.force || keepsConfig }
+  const session = { ...options.session, force: options.session.force || keepsConfig, hasStaleState }
   const claims = await during('joining', () => parseToken(token))
   await rejectUsedFolder(session)
   const created = await newIdentity(session, seeded?.identity ?? (await identityInConfig(folder)))

@@ -8,7 +8,7 @@ import type { Session } from '../commands/base-command.ts'
 import { raftOf } from '../config/consensus.ts'
 import { CONFIG_FILE, loadConfig } from '../config/load.ts'
 import { during, rootCauseOf } from '../failure.ts'
-import { generateIdentity } from '../identity.ts'
+import { findIdentity, generateIdentity } from '../identity.ts'
 import { checkToken } from '../invitations/redeem.ts'
 import { expired, parseToken, tokensIn } from '../invitations/token.ts'
 import { initialise } from './initialise.ts'
@@ -32,7 +32,10 @@ export async function joinOnStart(options: JoinOnStart): Promise<void> {
   if (token === undefined) return
   const { config } = await during('loading configurations', () => loadConfig(session))
   const raft = raftOf(config, 'use --bootstrap ADDRESS instead of --join').folder
-  if ((await raft.hasContent()) || (await raft.pending()) === 'complete') return keepState(session, raft, token)
+  if ((await raft.hasContent()) || (await raft.pending()) === 'complete')
+    return (await readmits(session, raft, token))
+      ? redeem(options, { hasStaleState: true })
+      : keepState(session, raft, token)
   try {
     await redeem(options)
   } catch (err) {
@@ -43,13 +46,14 @@ export async function joinOnStart(options: JoinOnStart): Promise<void> {
   }
 }
 
-function redeem({ session, token, say }: JoinOnStart): Promise<void> {
+function redeem({ session, token, say }: JoinOnStart, { hasStaleState = false } = {}): Promise<void> {
   const { CLUSTER_IDENTITYSEED: seed, CLUSTER_IDENTITYINDEX: index } = session.env
   return initialise({
     session,
     say,
     join: token,
     isStarting: true,
+    hasStaleState,
     input: process.stdin,
     output: process.stdout,
     consensus: 'raft',
@@ -70,6 +74,25 @@ async function knowsItsCluster(raft: RaftFolder, hasBootstrap: boolean): Promise
   return note !== undefined && (hasBootstrap || note.hadLog === true || note.members.length > 0)
 }
 
+const isOwnCluster = async (raft: RaftFolder, cluster: string | undefined): Promise<boolean> =>
+  cluster === (await raft.clusterId()) || (await raft.joinIntent())?.clusterId === (cluster ?? '')
+
+/** Whether the token is a new one from this peer's own cluster, which has removed this peer while it was down. */
+async function readmits({ folder, env, logger }: Session, raft: RaftFolder, given: string): Promise<boolean> {
+  const [token = given] = tokensIn(given)
+  try {
+    const { cluster, expiresAt } = parseToken(token)
+    if (systemClock.now() >= expiresAt || !(await isOwnCluster(raft, cluster))) return false
+    const { identity } = await findIdentity({ folder, env, legacy: undefined })
+    const { offer } = await checkToken(token, identity.privateKey, systemClock)
+    return offer.isMember === false && !offer.isRepeated
+  } catch (err) {
+    // A member must start even if the token in its unit file is spent, or the inviting peer is down.
+    logger.debug('the join token does not readmit this peer', { err })
+    return false
+  }
+}
+
 /**
  * Throws if another cluster would accept the token. A different cluster ID alone proves nothing: a recovery changes the
  * ID, and the old token may still be in the unit file.
@@ -78,8 +101,7 @@ async function keepState({ logger }: Session, raft: RaftFolder, given: string): 
   const [token = given] = tokensIn(given)
   try {
     const { cluster, expiresAt } = parseToken(token)
-    if (cluster === (await raft.clusterId()) || (await raft.joinIntent())?.clusterId === (cluster ?? ''))
-      return logger.info('this peer has already joined: --join is not needed')
+    if (await isOwnCluster(raft, cluster)) return logger.info('this peer has already joined: --join is not needed')
     if (systemClock.now() >= expiresAt) throw expired(expiresAt)
     // With the peer's own identity, a token that it has spent would still be accepted.
     await checkToken(token, (await generateIdentity()).privateKey, systemClock)

@@ -47,6 +47,10 @@ export interface InvitingPeer {
   isReachable(member: PeerId): Promise<boolean>
   /** Whether a new peer must have an IPFS node that serves no strangers. */
   isPrivate(): Promise<boolean>
+  /** Lets a peer join even if the secret alone no longer admits it. */
+  admit(joiner: PeerId): Promise<void>
+  /** Whether an administrator has removed a peer, which may not return without a new invitation. */
+  isLockedOut(peer: PeerId): Promise<boolean>
   config(): ServiceConfig
 }
 
@@ -56,6 +60,9 @@ const identityInUse = (peer: PeerId) =>
     reason: 'used',
     why: `this peer has the ID of a running member, ${peer}. If this machine is a copy, first run \`ipfs-cluster-service reset\` on it`,
   })
+
+const spentByRemoval = (peer: PeerId) =>
+  new ClusterError('TOKEN_REFUSED', { reason: 'used', why: `it was used by ${peer}, which has since been removed` })
 
 /** Creates join tokens, and exchanges them for the cluster secret (docs/internals/join-tokens.md). */
 export class Inviter implements LocalInvitations, JoinListener {
@@ -127,14 +134,18 @@ export class Inviter implements LocalInvitations, JoinListener {
     const fields = { id: idOf(hashOf(request.token)), peer: joiner, from: address }
     try {
       const { store, peer } = this.#running()
-      const isRepeated = store.check(request.token, joiner)
+      const { usedBy } = store.check(request.token, joiner)
+      const isRepeated = usedBy.includes(joiner)
       peer.assertMember()
+      // A removed machine still has its token, with which it could return, also under a new identity.
+      for (const user of usedBy) if (await peer.isLockedOut(user)) throw spentByRemoval(user)
       if (joiner === this.#deps.self || (peer.members().includes(joiner) && (await peer.isReachable(joiner))))
         throw identityInUse(joiner)
       const offer = { ...this.#offer(peer, joiner), ...(await offeredSettings(peer.config(), request)), isRepeated }
-      if (!request.redeems)
-        return { offer: { ...offer, isPrivate: !peer.members().includes(joiner) && (await peer.isPrivate()) } }
+      const isMember = peer.members().includes(joiner)
+      if (!request.redeems) return { offer: { ...offer, isMember, isPrivate: !isMember && (await peer.isPrivate()) } }
       await store.redeem(request.token, joiner)
+      await peer.admit(joiner)
       logger.info('invitation used: sending the cluster secret to a new peer', fields)
       return { offer: { ...offer, secret: Buffer.from(this.#secret()).toString('hex') } }
     } catch (err) {

@@ -20,6 +20,8 @@ const offer = z.object({
   hasUsers: z.boolean(),
   /** Whether the new peer has used this token before. */
   isRepeated: z.boolean().optional(),
+  /** Whether the cluster lists the new peer already. Releases up to 2.0.0 do not say. */
+  isMember: z.boolean().optional(),
   /** Whether the cluster keeps out an IPFS node that serves strangers. Releases up to 1.3.0 do not say. */
   isPrivate: z.boolean().optional(),
   /** The APIs of the inviting peer that anyone can use. Only set if redeeming the token yields the users. */

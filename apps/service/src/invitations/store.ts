@@ -73,9 +73,9 @@ export class InvitationStore {
     })
   }
 
-  /** Throws TOKEN_REFUSED unless `peer` may use the token. Returns whether it has already used it. */
-  check(token: string, peer: PeerId): boolean {
-    return this.#usable(token, peer).usedBy.includes(peer)
+  /** Throws TOKEN_REFUSED unless `peer` may use the token. */
+  check(token: string, peer: PeerId): Invitation {
+    return this.#shown(this.#usable(token, peer))
   }
 
   /** Records that `peer` has used the token. A peer may repeat this, since its `init` may have been interrupted. */

@@ -53,6 +53,8 @@ export interface RunPeerOptions {
   /** Whether a crdt peer trusts the peers in `bootstrap` during this run. Default: true. */
   trustsBootstrap?: boolean | undefined
   leaveOnShutdown: boolean
+  /** Whether a peer may join without a token, even after an administrator has removed it. */
+  isInvited?: ((peer: string) => Promise<boolean>) | undefined
   /** A directory with a pinset that this peer cannot read. */
   formerData?: FormerData | undefined
   /** Whether `formerData` is the peer's latest pinset, so that it must get the cluster's from others. */
@@ -163,6 +165,7 @@ async function startDaemonPeer(
     ipfs: metrics?.count(ipfs.connector) ?? ipfs.connector,
     freeBytes: ipfs.freeBytes,
     freesChunks: true,
+    ...(options.isInvited && { isInvited: options.isInvited }),
     ...(config.cluster.secret && { secretId: secretFingerprint(config.cluster.secret) }),
     healthFacts: (replication) => facts.health(replication),
     requiresCredentials: early.accounts.requiresCredentials,
@@ -272,6 +275,8 @@ function invitingPeerOf(
         () => false,
       ),
     isPrivate: () => peer.internals.backupGuard.isPrivate(),
+    admit: (joiner) => peer.admit(joiner),
+    isLockedOut: (user) => peer.internals.admissions.isLockedOut(user),
     config: () => live?.config ?? config,
   }
 }

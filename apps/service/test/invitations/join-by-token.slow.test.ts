@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { RaftFolder } from '@cluster/core'
-import { ClusterError, PUBLIC_BACKUPS } from '@cluster/interface'
+import { ClusterError, PinKey, PUBLIC_BACKUPS } from '@cluster/interface'
 import { createClient } from '@cluster/rest-api/client'
 import { systemClock } from '@cluster/runtime'
 import { freePort, MemoryLogger } from '@cluster/testkit'
@@ -15,7 +15,7 @@ import { redeemInto } from '../../src/init/by-token.ts'
 import { type InitOptions, initialise } from '../../src/init/initialise.ts'
 import { joinOnStart } from '../../src/init/join-on-start.ts'
 import { createToken, parseToken } from '../../src/invitations/token.ts'
-import { runPeer } from '../../src/peer/run-peer.ts'
+import { type RunningPeer, runPeer } from '../../src/peer/run-peer.ts'
 import { temporaryFolder } from '../folder.ts'
 import { startProgram } from '../program.ts'
 import { startAll, TestPeer } from '../running.ts'
@@ -34,6 +34,10 @@ const LOCAL = {
 
 const clientOf = (peer: TestPeer) => createClient({ host: peer.restUrl })
 
+/** Stores a version as `save` does. Its CID has the content inline, because these peers have no IPFS node. */
+const saveTo = (client: ReturnType<typeof clientOf>) =>
+  client.setNamedPin('docs', 'bafkqaaa', { metadata: { [PinKey.savedFrom]: 'laptop:/docs' } }, { keep: 3 })
+
 async function member(settings: TestPeer['settings'] = {}): Promise<TestPeer> {
   const peer = await TestPeer.create()
   Object.assign(peer.settings, { 'cluster.secret': SECRET, ...settings })
@@ -51,9 +55,11 @@ function machine() {
     logger: new MemoryLogger(),
     env: { ...LOCAL, ...env },
   })
+  let running: RunningPeer | undefined
   return {
     folder,
     session,
+    running: () => running ?? expect.unreachable(),
     written: () => readdirSync(root),
     config: () => JSON.parse(readFileSync(join(folder, 'service.json'), 'utf8')),
     /** Resolves to `ok`, or to the line that the program would print. */
@@ -79,7 +85,7 @@ function machine() {
       joinOnStart({ session: session(), token, hasBootstrap: false, say: () => {} }).then(() => 'ok', failureLine),
     async daemon(env = {}, logger = new MemoryLogger()) {
       const loaded = await loadPeer(session(env), () => {})
-      const running = await runPeer({
+      const started = await runPeer({
         ...loaded,
         configFolder: folder,
         bootstrap: [],
@@ -88,8 +94,10 @@ function machine() {
         logger,
         clock: systemClock,
       })
-      onTestFinished(() => running.stop())
-      await running.ready
+      running = started
+      // The error that has stopped a peer is reported by `ready`.
+      onTestFinished(() => started.stop().catch(() => undefined))
+      await started.ready
       return loaded.identity.id
     },
   }
@@ -357,6 +365,50 @@ it('`daemon --join` continues an interrupted first run, and needs its token only
   const spare = await client.invite()
   expect(await twin.join(spare.token)).toContain(`the ID of a running member, ${joined}`)
   expect(await machine().join(spare.token)).toBe('ok')
+})
+
+it('after a removal, the token of the removed peer admits nobody, and a new one admits it again', async () => {
+  const inviter = await member()
+  const client = clientOf(inviter)
+  const [{ token }, joiner] = [await client.invite({ uses: 5 }), machine()]
+  expect(await joiner.join(token)).toBe('ok')
+  const id = await joiner.daemon()
+  await client.pin(PUBLIC_BACKUPS.cid)
+  await saveTo(client)
+  await Array.fromAsync(client.peerRemoval(id, { isForced: true }))
+  await joiner.running().stopped
+
+  for (const each of [joiner, machine()]) expect(await each.join(token)).toContain('has since been removed')
+  const fresh = machine()
+  for (const each of [fresh, joiner]) {
+    expect(await each.join((await client.invite()).token)).toBe('ok')
+    const joined = await each.daemon()
+    expect(await inviter.members()).toContain(joined)
+  }
+})
+
+it('`daemon --join` readmits a peer that was removed while it was down, and so still has its state', async () => {
+  const peers = await TestPeer.listed(2, { 'cluster.secret': SECRET })
+  await startAll(peers)
+  const [inviter = expect.unreachable()] = peers
+  const [client, joiner] = [clientOf(inviter), machine()]
+  const { token } = await client.invite()
+  expect(await joiner.join(token)).toBe('ok')
+  const id = await joiner.daemon()
+  await joiner.running().stop()
+  await Array.fromAsync(client.peerRemoval(id, { isForced: true }))
+  await client.pin(PUBLIC_BACKUPS.cid)
+  await saveTo(client)
+
+  expect(await joiner.join(token)).toBe('ok')
+  await expect(joiner.daemon()).rejects.toMatchObject({ code: 'REMOVED' })
+  await joiner
+    .running()
+    .stop()
+    .catch(() => undefined)
+  expect(await joiner.join((await client.invite()).token)).toBe('ok')
+  await joiner.daemon()
+  expect(await inviter.members()).toContain(id)
 })
 
 it.each([true, false])('a joining peer takes auto_gc from its cluster: %s', async (isOn) => {

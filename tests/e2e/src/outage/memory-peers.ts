@@ -168,6 +168,8 @@ export class MemoryPeers implements ThreePeers {
     await inviter.open(join(this.folder, `${name}.json`), {
       members: () => ids,
       isPrivate: () => peer.internals.backupGuard.isPrivate(),
+      admit: (joiner) => peer.admit(joiner),
+      isLockedOut: (user) => peer.internals.admissions.isLockedOut(user),
       assertMember: () => {},
       cluster: () => peer.session.status().cluster,
       addressesOf: (member) => [addressOf(member)],
