@@ -33,7 +33,7 @@ describeEachGo('%s', (kind) => {
     expect(await go.rejected()).toBe(0)
   })
 
-  it('accounts are refused until the Go peer is removed, and then no Go peer can join', async () => {
+  it('accounts are refused until the Go peer is removed', async () => {
     await using cluster = await MixedCluster.create({ hasIpfs: true })
     const group = await cluster.bootstrapOurs(2, USERS)
     const leader = await leaderOf(group)
@@ -44,6 +44,13 @@ describeEachGo('%s', (kind) => {
     expect(await go.rejected()).toBe(0)
 
     await leader.ctlOk(...ROOT, 'peers', 'rm', go.id)
+    await leader.ctlOk(...ROOT, 'accounts', 'create', 'alice')
+  })
+
+  it('no Go peer can join a cluster with accounts', async () => {
+    await using cluster = await MixedCluster.create({ hasIpfs: true })
+    const group = await cluster.bootstrapOurs(2, USERS)
+    const leader = await leaderOf(group)
     await leader.ctlOk(...ROOT, 'accounts', 'create', 'alice')
     for (const peer of group) {
       const late = await cluster.addGo(kind)

@@ -114,6 +114,7 @@ export interface Machine {
   /** The peer is ready, and its IPFS node is up. */
   readonly isServing: boolean
   readonly hasJoined: boolean
+  readonly isRemovalRequested: boolean
   readonly mayBeDrained: boolean
   wasUpSince(time: number): boolean
 }

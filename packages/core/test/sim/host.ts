@@ -229,7 +229,9 @@ export class Host {
     const world = this.#world
     const initPeerset = this.#initialPeers().map(({ id }) => id)
     const bootstrap = initPeerset.length > 0 || this.hasJoined ? [] : world.members.map(({ id }) => addressOf(id))
-    const peer = await createPeer({ ...options, raftFolder: this.#raftFolder, initPeerset, bootstrap })
+    // The operator invites each machine that it adds.
+    const isInvited = async (peer: string) => world.hosts.some((host) => host.id === peer && !host.isRemovalRequested)
+    const peer = await createPeer({ ...options, raftFolder: this.#raftFolder, initPeerset, bootstrap, isInvited })
     process.raftPeer = peer
     // That oracle has no model of buckets and objects.
     if (!world.hasClients) world.requests.watch(this, peer)
