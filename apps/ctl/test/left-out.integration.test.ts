@@ -17,6 +17,7 @@ const PEER = [
   ...CONFIG,
   'raft.format',
   'raft.start',
+  'raft.admissions',
   'identity.json.old.0',
   ...below('webhooks', ['CURRENT', 'LOCK', 'LOG', 'MANIFEST-000002', '000003.log']),
   'backups/pins-20261220T030000Z.backup',

@@ -58,7 +58,7 @@ const SHARED = new Map([
 const PEER_FOLDERS: readonly PeerFolder[] = [
   {
     marks: CONFIG_MARKS,
-    own: /^((service|identity)\.(schema\.)?json(\.tmp|\.old\.\d+)?|(raft|crdt)(\.(format|start|old\.\d+|before-.*))?|cluster\.lock|peerstore|backup-error\.txt|ipfs|webhooks\.old\.\d+|api-socket|template\.json|go-stopped|badger3?|pebble)$/,
+    own: /^((service|identity)\.(schema\.)?json(\.tmp|\.old\.\d+)?|(raft|crdt)(\.(format|start|admissions|old\.\d+|before-.*))?|cluster\.lock|peerstore|backup-error\.txt|ipfs|webhooks\.old\.\d+|api-socket|template\.json|go-stopped|badger3?|pebble)$/,
   },
   // `ipfs_connector.embedded.folder`.
   { marks: [['repo'], ['key']], proof: 'repo/packs/ID', own: /^(repo|key)$/ },
