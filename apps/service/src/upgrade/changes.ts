@@ -13,6 +13,7 @@ import { foreignUploads } from './foreign-uploads.ts'
 import { dataFormatOf, isBefore } from './format-marker.ts'
 import { fullKubo } from './full-kubo.ts'
 import { keptVersions } from './kept-versions.ts'
+import { removedPeers } from './removed-peers.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
 interface Change {
@@ -36,6 +37,7 @@ const CHANGES: readonly Change[] = [
   { release: '2.0.0', check: certificateVariables },
   { release: '3.0.0', check: bucketsInHosts },
   { release: '3.0.0', check: keptVersions },
+  { release: '3.0.0', check: removedPeers },
 ]
 
 /** Warns of the changes that affect a peer, since the release that last used its data. */

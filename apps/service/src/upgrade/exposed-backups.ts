@@ -60,7 +60,7 @@ const isAccepted = (client: RestClient): Promise<boolean> =>
     (err: unknown) => (err instanceof RestError && err.status === 404 ? false : Promise.reject(err)),
   )
 
-async function hasSaved(client: RestClient): Promise<boolean> {
+export async function hasSaved(client: RestClient): Promise<boolean> {
   for await (const request of allRequests(client)) if (pinMarks(request).savedFrom !== undefined) return true
   return false
 }

@@ -101,6 +101,7 @@ export interface JoinIntent {
  * | `raft.join` | a pending join |
  * | `raft.start` | facts that decide whether a peer without a log may bootstrap (`StartRecord`) |
  * | `raft.older` | the cluster for which this peer has given up a second one (`OlderCluster`) |
+ * | `raft.admissions` | the peers that the cluster has admitted and removed; managed by core |
  * | `raft.format` | the version that wrote this data; managed by the service |
  * | `raft.next` | a staged directory that is about to replace `raft` |
  *
