@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { endianness, networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -96,4 +96,26 @@ test('a socket that another user has closed is not taken for root, whose uid it 
   const client = spawn(process.execPath, ['-e', script])
   const [[socket]] = await Promise.all([once(server, 'connection'), once(client, 'exit')])
   expect(await ownerOf(socket)).toBe('gone')
+})
+
+const hasNamespaces = spawnSync('unshare', ['--user', 'true']).status === 0
+
+test('the overflow uid is nobody in a user namespace', needs('user namespaces', hasNamespaces), async () => {
+  // Without a map, the server sees every user as the overflow uid, and so does its own `geteuid`.
+  const script = `const { ownerOf } = await import(${JSON.stringify(import.meta.resolve('../src/http/socket-owner.ts'))})
+    const server = net.createServer(async (socket) => socket.end(String(await ownerOf(socket))))
+    server.listen(0, '127.0.0.1', () => process.stdout.write(String(server.address().port)))`
+  const server = spawn('unshare', ['--user', process.execPath, '-e', script])
+  onTestFinished(() => void server.kill())
+  const [port] = await once(server.stdout, 'data')
+  expect(String(await once(connect(Number(port), '127.0.0.1'), 'data'))).toBe('unmapped')
+})
+
+test('without a user namespace, the overflow uid is a user like any other', NEEDS_ROOT, async () => {
+  const { server, port } = await listenOn('127.0.0.1')
+  const client = spawn(process.execPath, ['-e', `process.setuid(65534); net.connect(${port}, '127.0.0.1').resume()`])
+  onTestFinished(() => void client.kill())
+  const [socket] = await once(server, 'connection')
+  const isMapped = readFileSync('/proc/self/uid_map', 'utf8').includes('4294967295')
+  expect(await ownerOf(socket)).toBe(isMapped ? 65_534 : 'unmapped')
 })

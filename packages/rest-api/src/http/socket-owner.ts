@@ -1,12 +1,15 @@
 /** Finds the user at the other end of a loopback connection, in the socket tables of Linux (see proc_net(5)). */
 
-import { closeSync, openSync, readSync } from 'node:fs'
+import { closeSync, openSync, readFileSync, readSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { endianness } from 'node:os'
 import { setImmediate } from 'node:timers/promises'
 
-/** A uid. `gone`: no process holds the other end. `unknown`: this system does not tell. */
-export type Owner = number | 'gone' | 'unknown'
+/**
+ * A uid. `gone`: no process holds the other end. `unknown`: this system does not tell. `unmapped`: it may be any user
+ * outside this process's user namespace.
+ */
+export type Owner = number | 'gone' | 'unknown' | 'unmapped'
 
 type Ends = Pick<Socket, 'remoteAddress' | 'remotePort' | 'localAddress' | 'localPort'>
 
@@ -107,11 +110,32 @@ async function inNextScan(keys: readonly string[]): Promise<Owner> {
   return (await next.owners)[index] ?? 'gone'
 }
 
+const ALL_UIDS = 2 ** 32 - 1
+
+function textOf(file: string): string | undefined {
+  try {
+    return readFileSync(file, 'latin1')
+  } catch (err) {
+    if (NO_TABLE.has((err as NodeJS.ErrnoException).code ?? '')) return undefined
+    throw err
+  }
+}
+
+/** The tables show each user that the reader's namespace does not map as the overflow uid (see user_namespaces(7)). */
+function mayBeUnmapped(uid: number): boolean {
+  // systemd's `ProcSubset=pid` hides this file.
+  if (uid !== Number(textOf('/proc/sys/kernel/overflowuid') ?? 65_534)) return false
+  // A kernel without user namespaces has no map.
+  const map = textOf('/proc/self/uid_map')
+  return map !== undefined && [...map.matchAll(/\d+$/gm)].reduce((sum, [count]) => sum + Number(count), 0) < ALL_UIDS
+}
+
 async function lookUp(socket: Socket): Promise<Owner> {
   const keys = rowKeysOf(socket)
-  const owner = await inNextScan(keys)
+  const first = await inNextScan(keys)
   // The kernel can skip a row if another socket closes between two reads.
-  return owner === 'gone' && !socket.destroyed ? inNextScan(keys) : owner
+  const owner = first === 'gone' && !socket.destroyed ? await inNextScan(keys) : first
+  return typeof owner === 'number' && mayBeUnmapped(owner) ? 'unmapped' : owner
 }
 
 const owners = new WeakMap<Socket, Owner>()
