@@ -120,7 +120,7 @@ async function verdictsAfter(fault: Fault) {
   })
   const config = read(changed({ 'api.restapi.http_listen_multiaddress': host }))
   const { code, stdout, stderr } = await runProgram(['--host', host, 'health', '--json'])
-  const { findings } = await checkRunningPeer(config, undefined, {})
+  const { findings } = await checkRunningPeer(config, undefined, { folder: '.', env: {} })
   const [webhooks, gauges] = [new Set<string>(), new Set<string>()]
   for (const { cluster } of [world.first, world.peer(1)]) {
     const { present } = await world.run(conditionsOf({ cluster, startedAt: 0 }, {}))
@@ -131,7 +131,7 @@ async function verdictsAfter(fault: Fault) {
   }
   return {
     health: { ...JSON.parse(stdout || '{}'), code, stderr },
-    dashboard: verdictOf(await clientOf(config).client.overview(), world.clock.now()),
+    dashboard: verdictOf(await (await clientOf(config, { folder: '.', env: {} })).client.overview(), world.clock.now()),
     doctor: findings.filter(({ level }) => level !== 'PASS').map(findingLine),
     webhooks: [...webhooks],
     gauges: [...gauges],

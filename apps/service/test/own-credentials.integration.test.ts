@@ -28,7 +28,7 @@ async function outputsWith(variables: Environment) {
   const session = { folder, force: false, logger: deps.logger, env }
   const status: string[] = []
   expect(await runStatus(session, '0s', (facts) => status.push(statusLine(facts), statusJson(facts)))).toBe(0)
-  const { findings: doctor } = await checkRunningPeer((await loadConfig(session)).config, undefined, env)
+  const { findings: doctor } = await checkRunningPeer((await loadConfig(session)).config, undefined, session)
   const upgrade = await Array.fromAsync(upgradeFindings(session))
   return [...status, ...[doctor, upgrade].map((findings) => findings.map(findingLine).join('\n'))]
 }

@@ -7,6 +7,7 @@ import { systemClock } from '@cluster/runtime'
 import { freePort, MemoryLogger } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { readConfig } from '../src/config/load.ts'
+import { generateIdentity } from '../src/identity.ts'
 import { Apis } from '../src/peer/apis.ts'
 import { changed } from './config/golden-file.ts'
 
@@ -29,7 +30,13 @@ it('variables alone turn the S3 API on, and a reload renews its certificate and 
       CLUSTER_S3_SSLKEYFILE: `${prefix}key.pem`,
     }).config
   const deps = { configFolder: TLS, clock: systemClock, logger: new MemoryLogger() }
-  const apis = new Apis({ ...deps, config: configWith(''), metrics: undefined, tracing: undefined })
+  const apis = new Apis({
+    identity: await generateIdentity(),
+    ...deps,
+    config: configWith(''),
+    metrics: undefined,
+    tracing: undefined,
+  })
   onTestFinished(() => apis.stop())
   const expectServed = async (name: string) => {
     const file = join(TLS, name)

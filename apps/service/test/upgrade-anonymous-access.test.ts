@@ -33,3 +33,17 @@ test.each([
     key === undefined ? [] : [expect.stringContaining(`api.restapi.${key}`)],
   )
 })
+
+const SERVICE_USERS = { 'api.pinsvcapi.basic_auth_credentials': { bob: 'other' } }
+
+test.each([
+  [{}, undefined],
+  [USERS, 'api.pinsvcapi, api.ipfsproxy'],
+  [SERVICE_USERS, 'api.restapi, api.ipfsproxy'],
+  [{ ...USERS, 'cluster.require_credentials': true }, undefined],
+  [{ ...USERS, 'cluster.allow_anonymous': true }, undefined],
+])("with %j, upgrade-check says that the peer's own user needs credentials for %s", async (settings, apis) => {
+  expect(await upgradedPeer(settings, '2.0.0').lines('users')).toEqual(
+    apis === undefined ? [] : [expect.stringContaining(`need credentials for ${apis} too`)],
+  )
+})

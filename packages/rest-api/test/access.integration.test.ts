@@ -135,7 +135,7 @@ describe('what an API without users withholds', () => {
 
   test.each([
     [{ pinsvcapi: 'XXX_hidden_XXX' }, 403],
-    [{ pinsvcapi: 'XXX_hidden_XXX', restapi: 'null' }, 200],
+    [{ pinsvcapi: 'XXX_hidden_XXX', restapi: 'null' }, 403],
   ])('the settings of a peer with the users %j, through an API without users: %i', async (users, status) => {
     const peerConfig = async () =>
       Object.entries(users).map(([api, value]) => ({

@@ -125,11 +125,11 @@ describe('an API without users of its own', () => {
   test.each([
     ['GET /pins', startService],
     ['POST /api/v0/pin/ls', async () => (await startProxy((_, res) => res.end(), { users: () => USERS })).port],
-  ])("serves %s to the REST API's users, and to the peer's own user whatever it sends", async (line, start) => {
+  ])("serves %s only to the REST API's users", async (line, start) => {
     const port = await start()
     const callers = [{}, WRONG, PROXIED, { ...PROXIED, ...WRONG }, { ...PROXIED, ...ALICE }]
     expect(await Promise.all(callers.map((headers) => statusOf(port, line, headers)))).toEqual([
-      200, 200, 403, 401, 200,
+      401, 401, 401, 401, 200,
     ])
   })
 })

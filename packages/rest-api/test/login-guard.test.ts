@@ -12,7 +12,7 @@ function guarded() {
   const clock = new VirtualClock()
   const logger = new MemoryLogger()
   const users: Record<string, string> = { ada: 'right', bob: 'too' }
-  const authentication = createAuthentication(() => users, clock)
+  const authentication = createAuthentication({ users: () => users }, clock)
   const guard = new LoginGuard(clock, logger)
   const login = (text: string | undefined, remoteAddress = '192.0.2.7') => {
     const authorization = text?.includes(':') ? `Basic ${btoa(text)}` : text && `Bearer ${text}`

@@ -1,5 +1,6 @@
 import { modeOf } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
+import type { OwnPeer } from '../status/own-client.ts'
 import { peersText, syncText } from '../status/sync-text.ts'
 import { type Finding, pass, warn } from './finding.ts'
 import { askRunningPeer } from './running-peer.ts'
@@ -9,6 +10,7 @@ const SYNC_FIXES = { waiting: `see the checks \`peer\` and \`cluster_name\` belo
 
 /** Reports a follower's sync. The replicas, scrubs and users of the other peers are not its concern. */
 export async function checkFollower(
+  peer: OwnPeer,
   config: ServiceConfig,
   self: string | undefined,
   isRunning: boolean,
@@ -19,7 +21,7 @@ export async function checkFollower(
       ? [pass('sync', 'the follower is stopped, and has been synced before')]
       : [warn('sync', 'the follower is stopped, and has never been synced', 'run it')]
   }
-  const answer = await askRunningPeer(config, self, 'sync')
+  const answer = await askRunningPeer(config, self, 'sync', peer)
   if (!('status' in answer)) return [answer]
   const { sync } = answer.status
   if (sync === undefined) return []

@@ -76,7 +76,7 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   const state = await checkState(folder, loaded.value, identity.value?.id)
   yield* state.findings
   const self = identity.value?.id
-  if (state.value !== undefined && isFollower) yield* await checkFollower(config, self, pid !== undefined)
+  if (state.value !== undefined && isFollower) yield* await checkFollower(session, config, self, pid !== undefined)
   yield* await checkHealth(session, config, self, state.value !== undefined && pid !== undefined && !isFollower)
   const newPeer = state.value === false ? identity.value : undefined
   yield* checkPeerset(loaded.value, newPeer)
@@ -89,7 +89,7 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   // A leader that has just lost its quorum only notices when its lease ends.
   if (pid !== undefined && dials.some(({ error }) => error !== undefined))
     await sleep(config.consensus.raft?.leader_lease_timeout ?? 0)
-  const status = pid === undefined ? undefined : await runningStatusOf(config, self, env)
+  const status = pid === undefined ? undefined : await runningStatusOf(config, self, session)
   yield* addressFindings(dials, status)
   yield* clusterNameFindings(config, dials)
   // Skip the quorum check if the state check failed, for example because the peer was removed.
@@ -109,7 +109,7 @@ async function checkHealth(
   self: string | undefined,
   asksPeer: boolean,
 ): Promise<readonly Finding[]> {
-  const { findings = [], isComplete = false } = asksPeer ? await checkRunningPeer(config, self, env) : {}
+  const { findings = [], isComplete = false } = asksPeer ? await checkRunningPeer(config, self, { folder, env }) : {}
   if (isComplete) return findings
   return [...findings, await checkStateDisk(config), ...(await checkBackups(config, folder, systemClock))]
 }

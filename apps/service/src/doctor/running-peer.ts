@@ -1,9 +1,8 @@
 import { type ClusterOverview, errorText, type PeerStatus } from '@cluster/interface'
 import { conditionsIn, emptyOverview, healthVerdictOf, isIssue, withReplicaCount } from '@cluster/interface/health'
 import { systemClock } from '@cluster/runtime'
-import type { Environment } from '../config/environment.ts'
 import type { ServiceConfig } from '../config/schema.ts'
-import { clientOf, credentialsProblem } from '../status/own-client.ts'
+import { clientOf, credentialsProblem, type OwnPeer } from '../status/own-client.ts'
 import { syncText } from '../status/sync-text.ts'
 import { findingOf } from './conditions.ts'
 import { type Finding, pass, warn } from './finding.ts'
@@ -16,10 +15,10 @@ export async function askRunningPeer(
   config: ServiceConfig,
   self: string | undefined,
   subject: string,
-  env: Environment = {},
+  peer: OwnPeer,
 ): Promise<{ readonly status: PeerStatus } | Finding> {
   try {
-    const { client, host } = clientOf(config, { env })
+    const { client, host } = await clientOf(config, peer)
     const status = await client.ready()
     // A starting peer may not answer this yet.
     const info = await (status.ready ? client.id() : client.id().catch(() => undefined))
@@ -35,9 +34,9 @@ export async function askRunningPeer(
 export async function runningStatusOf(
   config: ServiceConfig,
   self: string | undefined,
-  env: Environment,
+  peer: OwnPeer,
 ): Promise<PeerStatus | undefined> {
-  const answer = await askRunningPeer(config, self, 'history', env)
+  const answer = await askRunningPeer(config, self, 'history', peer)
   return 'status' in answer ? answer.status : undefined
 }
 
@@ -48,15 +47,15 @@ export async function runningStatusOf(
 export async function checkRunningPeer(
   config: ServiceConfig,
   self: string | undefined,
-  env: Environment,
+  peer: OwnPeer,
 ): Promise<{ readonly findings: readonly Finding[]; readonly isComplete: boolean }> {
   if (config.api.restapi === undefined) return { findings: [], isComplete: false }
-  const denied = await credentialsProblem(config, env)
+  const denied = await credentialsProblem(config, peer)
   const access = denied && warn('credentials', `cannot query the running peer: ${denied.text}`, denied.fix)
-  const answer = await askRunningPeer(config, self, 'history', env)
+  const answer = await askRunningPeer(config, self, 'history', peer)
   if (!('status' in answer)) return { findings: [access ?? answer], isComplete: false }
   const { status } = answer
-  const reply = access ?? (await overviewOf(config, env, status))
+  const reply = access ?? (await overviewOf(config, peer, status))
   const id = self ?? ''
   const overview: ClusterOverview = 'level' in reply ? publicOverview(id, status) : reply
   const problems = conditionsIn(overview, systemClock.now()).map((condition) => findingOf(condition, id))
@@ -73,10 +72,10 @@ export async function checkRunningPeer(
 
 async function overviewOf(
   config: ServiceConfig,
-  env: Environment,
+  peer: OwnPeer,
   { ready }: PeerStatus,
 ): Promise<ClusterOverview | Finding> {
-  const { client } = clientOf(config, { env })
+  const { client } = await clientOf(config, peer)
   try {
     const overview = await client.overview()
     if (!ready || overview.conditions === undefined) return overview

@@ -30,8 +30,8 @@ export async function printInfo(follower: Follower): Promise<void> {
   const [template, peer, kubo] = await Promise.all([
     source === undefined ? 'none' : describe(source),
     // A peer that does not answer is reported as offline.
-    clientOf(config)
-      .client.id()
+    clientOf(config, follower)
+      .then(({ client }) => client.id())
       .catch(() => undefined),
     ipfshttp && kuboProblem(ipfshttp),
   ])
@@ -48,7 +48,7 @@ export async function printInfo(follower: Follower): Promise<void> {
 /** Lists the pins: from the running peer, or else from its folder. */
 export async function printPins(follower: Follower): Promise<void> {
   const { config } = configOf(follower, await readOwn(follower))
-  const { client } = clientOf(config, { timeoutMs: 0 })
+  const { client } = await clientOf(config, follower, 0)
   let hasAnswered = false
   try {
     for await (const { cid, name, peerMap } of client.statusAll(0, { local: true })) {

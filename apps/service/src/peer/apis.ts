@@ -23,7 +23,7 @@ import { Stops } from '@cluster/runtime'
 import type { S3Server } from '@cluster/s3'
 import { restUsersOf } from '../config/own-user.ts'
 import type { ServiceConfig } from '../config/schema.ts'
-import { parseIdentity } from '../identity.ts'
+import { type Identity, parseIdentity } from '../identity.ts'
 import type { CertificateFacts } from '../metrics/facts.ts'
 import type { PeerMetrics } from '../metrics/peer-metrics.ts'
 import { ownIps } from '../reachable.ts'
@@ -33,6 +33,7 @@ import { type RunningGateway, startGateway } from './gateway.ts'
 export interface ApiDeps {
   config: ServiceConfig
   configFolder: string
+  identity: Identity
   clock: Clock
   logger: Logger
   metrics: PeerMetrics | undefined
@@ -52,14 +53,14 @@ export class Apis {
   #dashboards: readonly string[] = []
   #gateway: RunningGateway | undefined
   #s3: S3Server | undefined
-  /** The current users of the REST API, whom an API without users accepts too. */
+  /** The current users of the REST API, which are also those of an API without its own. */
   #users: HttpSection['basic_auth_credentials']
   /** The current CORS settings of the REST API, which a proxy without a daemon follows. */
   #cors: HttpSection | undefined
 
   constructor(deps: ApiDeps) {
     this.#deps = deps
-    this.#users = restUsersOf(deps.config)
+    this.#users = restUsersOf(deps.config, deps.identity)
     this.#cors = deps.config.api.restapi
   }
 
@@ -94,9 +95,9 @@ export class Apis {
    * `stop` even after an error, since some APIs may have started.
    */
   async start(api: Partial<ClusterApi>, own: readonly MultiaddrText[]): Promise<void> {
-    const { config, configFolder, clock, logger, metrics, tracing } = this.#deps
+    const { config, configFolder, identity, clock, logger, metrics, tracing } = this.#deps
     const onStop = this.#stops.add
-    const { restapi, ipfsproxy, pinsvcapi, gateway, s3 } = servedApis(config)
+    const { restapi, ipfsproxy, pinsvcapi, gateway, s3 } = servedApis(config, identity)
     const options = { folder: configFolder }
     const depsFor = (facility: string) => ({
       api,
@@ -113,6 +114,7 @@ export class Apis {
     }
     const allowAnonymous = config.cluster.allow_anonymous
     const users = () => this.#users
+    const access = { ...options, allowAnonymous, fallbackUsers: users }
     if (ipfsproxy !== undefined) {
       const daemon = config.ipfs_connector.embedded === undefined
       const deps = { ...depsFor('ipfsproxy'), allowAnonymous, users, cors: () => this.#cors }
@@ -125,7 +127,7 @@ export class Apis {
       const { dashboard: hasPages, show_log: _, ...section } = restapi
       const ui: typeof dashboard = (app) => dashboard(app, { gateway: this.gateway })
       const pages = hasPages ? ui : undefined
-      const rest = createRestServer(depsFor('restapi'), httpSection(section), { ...options, pages, allowAnonymous })
+      const rest = createRestServer(depsFor('restapi'), httpSection(section), { ...access, pages })
       await startService(rest, onStop)
       this.#attach = rest.attach
       this.#servers.set('restapi', rest)
@@ -138,11 +140,7 @@ export class Apis {
       if (page !== undefined) logger.child('restapi').info(`Dashboard: ${page}`)
     }
     if (pinsvcapi !== undefined) {
-      const service = createPinningService(depsFor('pinsvcapi'), httpSection(pinsvcapi), {
-        ...options,
-        allowAnonymous,
-        fallbackUsers: users,
-      })
+      const service = createPinningService(depsFor('pinsvcapi'), httpSection(pinsvcapi), access)
       await startService(service, onStop)
       this.#servers.set('pinsvcapi', service)
       await this.#listening('pinsvcapi', pinsvcapi, service, [], onStop)
@@ -160,7 +158,8 @@ export class Apis {
    * certificate that was replaced.
    */
   async configure(config: ServiceConfig): Promise<readonly ConfigChange[]> {
-    const api = servedApis(config)
+    const { identity } = this.#deps
+    const api = servedApis(config, identity)
     const changes: ConfigChange[] = []
     for (const [name, server] of this.#servers) {
       const section = api[name]
@@ -169,10 +168,8 @@ export class Apis {
       await this.#noteCertificate(name, section)
     }
     const rest = this.#servers.get('restapi')
-    if (api.restapi && rest) {
-      this.#users = api.restapi.basic_auth_credentials
-      this.#cors = api.restapi
-    }
+    this.#users = restUsersOf(config, identity)
+    if (api.restapi && rest) this.#cors = api.restapi
     if (changes.length > 0 && api.restapi && rest) await this.#updateDashboards(api.restapi, rest)
     const { gateway } = api
     if (
@@ -220,10 +217,11 @@ export class Apis {
     own: readonly MultiaddrText[],
     onStop: OnStop,
   ): Promise<void> {
-    const { clock, logger } = this.#deps
+    const { config, clock, logger } = this.#deps
     await this.#noteCertificate(name, section)
     const title = name.toUpperCase()
-    const scheme = section.basic_auth_credentials === null ? 'HTTP' : 'HTTP - authenticated'
+    const users = section.basic_auth_credentials ?? (config.cluster.allow_anonymous ? null : this.#users)
+    const scheme = users === null ? 'HTTP' : 'HTTP - authenticated'
     for (const address of service.addresses) logger.child(name).info(`${title} (${scheme}): ${address}`)
     const separate =
       section.libp2p_listen_multiaddress.length > 0 ? await startHost(name, section, service, clock, onStop) : own
@@ -232,9 +230,10 @@ export class Apis {
   }
 }
 
-function servedApis(config: ServiceConfig): ServiceConfig['api'] {
+function servedApis(config: ServiceConfig, identity: Identity): ServiceConfig['api'] {
   const { api } = config
-  return api.restapi ? { ...api, restapi: { ...api.restapi, basic_auth_credentials: restUsersOf(config) } } : api
+  if (!api.restapi?.basic_auth_credentials) return api
+  return { ...api, restapi: { ...api.restapi, basic_auth_credentials: restUsersOf(config, identity) } }
 }
 
 async function startService(service: HttpService, onStop: OnStop): Promise<void> {

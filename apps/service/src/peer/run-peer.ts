@@ -124,7 +124,7 @@ async function startDaemonPeer(
   const metrics = await metricsOf(options, observers)
   const tracing = await tracingOf(options, observers)
   const ipfs = await createIpfs(config, configFolder, { clock, logger: logger.child('ipfshttp'), relay: relay.nodes })
-  const apis = new Apis({ config, configFolder, clock, logger, metrics, tracing })
+  const apis = new Apis({ config, configFolder, identity, clock, logger, metrics, tracing })
   const backups = new ScheduledBackups()
   const facts = new DaemonFacts({ ipfs, apis, backups, config: () => live?.config ?? config, configFolder, clock })
   const early = lateAccounts(config, logger.child('cluster'))

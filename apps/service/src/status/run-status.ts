@@ -38,7 +38,7 @@ export async function runStatus(
   if (waitMs === undefined || waitMs < 0)
     throw new UsageError(`Incorrect Usage: --wait "${wait}": expected a duration such as 30s or 5m`)
   const { config } = await during('loading configurations', () => configFor(session))
-  const { client, host } = clientOf(config, { env: session.env })
+  const { client, host } = await clientOf(config, session)
   const end = systemClock.monotonic() + waitMs
   for (;;) {
     const status = await client.ready().catch(asError)
@@ -46,7 +46,7 @@ export async function runStatus(
     if (status instanceof Error) {
       if (isLast) throw unreachableError(host, errorText(status.cause ?? status), NO_ANSWER_FIX)
     } else if (status.ready || isLast) {
-      const denied = await credentialsProblem(config, session.env)
+      const denied = await credentialsProblem(config, session)
       const facts = denied ? { status, self: undefined, peers: [], denied } : await factsOf(client, status)
       await rejectOtherPeer(session, host, facts.self)
       print(facts)

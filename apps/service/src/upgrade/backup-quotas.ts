@@ -19,7 +19,7 @@ export async function backupQuotas({ config, folder, env }: UpgradedPeer): Promi
     warn('quotas', `cannot tell whether an account with a quota has backups: ${why}. ${EFFECT}`, `if one has, ${FIX}`)
   if (holderOfFolder(folder) === undefined) return unknown('the peer is not running')
   try {
-    return await quotaFinding(clientOf(config, { env }).client)
+    return await quotaFinding((await clientOf(config, { folder, env })).client)
   } catch (err) {
     return unknown(errorText(err))
   }

@@ -14,7 +14,7 @@ const FIX =
 
 /** Up to 1.3.0, any cluster took backups. */
 export async function exposedBackups(peer: UpgradedPeer): Promise<Finding | undefined> {
-  const { config, folder, env } = peer
+  const { config, folder } = peer
   const { backup_pin: pinsBackups } = config.cluster
   if (config.consensus.raft === undefined && !pinsBackups) return undefined
   const effect = `After the upgrade, the peers keep their replicas, but refuse \`save\`${pinsBackups ? ' and backup_pin' : ''}`
@@ -24,7 +24,7 @@ export async function exposedBackups(peer: UpgradedPeer): Promise<Finding | unde
     : undefined
   if (holderOfFolder(folder) === undefined) return own
   try {
-    return findingFor(await publicPeers(clientOf(config, { env }).client, peer, isPublic), effect)
+    return findingFor(await publicPeers((await clientOf(config, peer)).client, peer, isPublic), effect)
   } catch (err) {
     const text = `cannot ask the running peer whether another member serves strangers: ${errorText(err)}. ${effect} if one does`
     return own ?? warn('backups', text, 'repeat this check when the peer answers')
@@ -54,7 +54,7 @@ async function publicPeers(client: RestClient, { config, self }: UpgradedPeer, i
   return open
 }
 
-const isAccepted = (client: RestClient): Promise<boolean> =>
+export const isAccepted = (client: RestClient): Promise<boolean> =>
   client.allocation(PUBLIC_BACKUPS.cid).then(
     (pin) => pinViews(pin).own !== undefined,
     (err: unknown) => (err instanceof RestError && err.status === 404 ? false : Promise.reject(err)),

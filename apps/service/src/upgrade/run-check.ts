@@ -4,14 +4,13 @@ import { holderOfFolder } from '@cluster/runtime/lock'
 import pjson from '../../package.json' with { type: 'json' }
 import type { Session } from '../commands/base-command.ts'
 import { modeOf } from '../config/consensus.ts'
-import type { Environment } from '../config/environment.ts'
 import type { LoadedConfig } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { checkConfig, checkState } from '../doctor/files.ts'
 import { type Finding, fail, failed, pass, warn } from '../doctor/finding.ts'
 import { readIdentityFile } from '../identity.ts'
 import { assertOwnRepository } from '../peer/ipfs.ts'
-import { clientOf, credentialsProblem } from '../status/own-client.ts'
+import { clientOf, credentialsProblem, type OwnPeer } from '../status/own-client.ts'
 import { hasAccounts } from './accounts-marker.ts'
 import { changeFindings } from './changes.ts'
 import { currentFormat, LATEST_FORMAT, rejectNewerData } from './format-marker.ts'
@@ -26,7 +25,7 @@ export async function* upgradeFindings(session: Session): AsyncGenerator<Finding
   yield* findings
   if (value === undefined) return
   yield* dataFindings(session, value)
-  if (holderOfFolder(session.folder) !== undefined) yield await peersFinding(value.config, session.env)
+  if (holderOfFolder(session.folder) !== undefined) yield await peersFinding(value.config, session)
 }
 
 async function* dataFindings({ folder, env }: Session, loaded: LoadedConfig): AsyncGenerator<Finding> {
@@ -75,20 +74,20 @@ const LINKS_FIX =
 const GRAPH_TIMEOUT_MS = 45_000
 
 /** Checks that the other peers still form a quorum while this one restarts for the upgrade. */
-async function peersFinding(config: ServiceConfig, env: Environment): Promise<Finding> {
+async function peersFinding(config: ServiceConfig, peer: OwnPeer): Promise<Finding> {
   const isRaft = modeOf(config).name === 'raft'
-  const denied = await credentialsProblem(config, env)
+  const denied = await credentialsProblem(config, peer)
   if (denied !== undefined)
     return (isRaft ? fail : warn)('peers', `cannot check whether a restart is safe: ${denied.text}`, denied.fix)
   try {
-    const { client } = clientOf(config, { env })
+    const { client } = await clientOf(config, peer)
     const peers = await Array.fromAsync(client.peers())
     const { id: self } = await client.id()
     const old = oldMembers(self, peers)
     // With crdt, they may be followers, which the operator cannot upgrade.
     if (old !== undefined) return isRaft ? old : { ...old, level: 'WARN' }
     if (!isRaft) return pass('peers', `${peersText(peers)}: the others accept pins while one restarts`)
-    const { clusterLinks } = await clientOf(config, { env, timeoutMs: GRAPH_TIMEOUT_MS }).client.graph()
+    const { clusterLinks } = await (await clientOf(config, peer, GRAPH_TIMEOUT_MS)).client.graph()
     return restartFinding(self, peers, await client.ready(), clusterLinks)
   } catch (err) {
     // A failure that waiting cannot cure would block every scripted upgrade.

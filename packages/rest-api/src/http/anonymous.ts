@@ -39,6 +39,7 @@ function whyNotLocal({ headers, socket }: IncomingMessage): string | undefined {
 
 function whyNotOwn(owner: Owner): string | undefined {
   if (owner === 'gone') return 'comes from no process of this machine'
+  if (owner === 'unmapped') return "has the overflow uid, which the peer's user namespace shows for any user outside it"
   return owner === 'unknown' || owner === 0 || owner === process.geteuid?.() ? undefined : `comes from uid ${owner}`
 }
 
@@ -46,17 +47,15 @@ function whyNotOwn(owner: Owner): string | undefined {
 export const whyStranger = (req: IncomingMessage): Eventual<string | undefined> =>
   whyNotLocal(req) ?? andThen(ownerOf(req.socket), whyNotOwn)
 
-/** Returns the error for a request that needs credentials, although the API has no users of its own. */
+/** Returns the error for a request that needs credentials, although the API does not require them from everyone. */
 export function anonymousError(
   req: IncomingMessage,
   { allowAnonymous, listsOrigin, howToList }: AnonymousPolicy,
-  hasUsers: boolean,
 ): Eventual<ClusterError | undefined> {
   return andThen(allowAnonymous ? undefined : whyStranger(req), (cause) => {
     if (cause !== undefined) {
-      const fix = hasUsers
-        ? 'send the credentials of a user of the REST API'
-        : 'add a user to api.restapi.basic_auth_credentials and send its credentials, or set cluster.allow_anonymous to serve everyone'
+      const fix =
+        'add a user to api.restapi.basic_auth_credentials and send its credentials, or set cluster.allow_anonymous to serve everyone'
       const why = `without credentials, this API serves only the peer's own user and root on its machine, but this request ${cause}: ${fix}`
       return new ClusterError('ACCESS_DENIED', { why })
     }

@@ -8,6 +8,7 @@ import {
   isClusterError,
   TOKEN_PREFIX,
 } from '@cluster/interface'
+import type { AnonymousPolicy } from './anonymous.ts'
 import { issuerOf, issueToken, verifyToken } from './json-web-token.ts'
 import { type HashedLogin, HashVerifier, isPasswordHash, sameText } from './password-hash.ts'
 import { type Login, Sessions, sessionIdOf } from './sessions.ts'
@@ -189,11 +190,17 @@ export interface Authentication extends Credentials {
   checkTokens(): void
 }
 
+export interface UserPolicy extends Pick<AnonymousPolicy, 'allowAnonymous'> {
+  /** With users of its own, an API requires credentials from everyone. */
+  readonly users: () => Users
+  /** The users of an API that has none of its own. They close it too, except with `allowAnonymous`. */
+  readonly fallbackUsers?: (() => Users) | undefined
+}
+
 export const createAuthentication = (
-  users: () => Users,
+  { users, fallbackUsers = () => null, allowAnonymous }: UserPolicy,
   clock: Clock,
   accounts: () => AccountsApi | undefined = () => undefined,
-  fallbackUsers: () => Users = () => null,
 ): Authentication => {
   const passwordOf = (user: string) => {
     const all = users() ?? fallbackUsers() ?? {}
@@ -224,7 +231,8 @@ export const createAuthentication = (
       : { ok: true, user: login.user, expires: true }
   }
   const areAccountsEnabled = () => accounts()?.isEnabled === true
-  const requiresCredentials = () => users() !== null || accounts()?.requiresCredentials === true
+  const requiresCredentials = () =>
+    users() !== null || (!allowAnonymous && fallbackUsers() !== null) || accounts()?.requiresCredentials === true
   const identify = (request: Request): Identity => {
     // Checked first, so that a peer that has not heard of the first account yet does not take it for an administrator.
     const token = accessTokenIn(request)

@@ -22,7 +22,7 @@ import {
   refusalOf,
   setAnonymousError,
   UPLOAD_TOKEN_NEEDED,
-  type Users,
+  type UserPolicy,
 } from './authentication.ts'
 import { sharedCatchUp } from './catch-up.ts'
 import { isCrossSite } from './csrf.ts'
@@ -60,11 +60,8 @@ export function requireAccess(route: string, { access }: { readonly access?: Acc
   if (access === undefined) throw new TypeError(`${route} declares no scope: set its \`access\` in the route table`)
 }
 
-export interface AuthorizationDeps extends AnonymousPolicy {
+export interface AuthorizationDeps extends AnonymousPolicy, UserPolicy {
   readonly cluster: ServedCluster
-  /** With users of its own, an API requires credentials from everyone. */
-  readonly users: () => Users
-  readonly fallbackUsers?: (() => Users) | undefined
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -112,8 +109,8 @@ export class Authorization {
   #stopWatching: (() => void) | undefined
 
   constructor(deps: AuthorizationDeps) {
-    const { users, fallbackUsers, clock, logger } = deps
-    const authentication = createAuthentication(users, clock, () => this.#accounts, fallbackUsers)
+    const { clock, logger } = deps
+    const authentication = createAuthentication(deps, clock, () => this.#accounts)
     const streams = new OpenStreams(clock, (raw) => authentication.identify(raw).ok)
     setMaxListeners(0, this.#anonymous.signal)
     this.#deps = deps
@@ -153,7 +150,7 @@ export class Authorization {
     // Not in the constructor: a program may start its servers before the cluster exists.
     this.#stopWatching ??= this.#accounts?.onChange(() => this.#accountsChanged())
     if (this.#authentication.requiresCredentials()) return this.#authenticate(res, route)
-    const error = anonymousError(res.req, this.#deps, Boolean(this.#deps.fallbackUsers?.()))
+    const error = anonymousError(res.req, this.#deps)
     return andThen(error instanceof Promise ? error.catch((err: unknown) => err) : error, (known) => {
       setAnonymousError(res.req, known)
       return this.#authenticate(res, route)

@@ -72,7 +72,7 @@ export const httpApiSection = z.strictObject({
     .meta({ secret: true })
     .prefault(null)
     .describe(
-      "Map of usernames to passwords, or to the hashes that a token join writes. With `null`, the API serves only the peer's own user and root on this machine, and the users of `api.restapi`.",
+      "Map of usernames to passwords, or to the hashes that a token join writes. With `null`, the API takes the users of `api.restapi`. If no API has any, it serves only the peer's own user and root on this machine.",
     ),
   http_log_file: z
     .string()

@@ -34,7 +34,7 @@ export interface ApiOptions {
    * example if your application authenticates requests itself. Other websites must still be listed in `config`.
    */
   readonly allowAnonymous?: boolean | undefined
-  /** The users whose credentials are accepted while `config` has none. Unlike those, they lock nobody out. */
+  /** The users of the API while `config` has none. With `allowAnonymous`, they lock nobody out. */
   readonly fallbackUsers?: (() => Users) | undefined
 }
 

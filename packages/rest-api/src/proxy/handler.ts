@@ -288,7 +288,7 @@ export const createProxyHandler = (
 
 export interface IpfsProxyDeps extends HttpServiceDeps {
   readonly api: ServedCluster
-  /** The administrators' passwords by username. The peer's own user needs none, unless `accounts.requiresCredentials`. */
+  /** The administrators' passwords by username. With any, every request needs credentials, unless `allowAnonymous`. */
   readonly users?: (() => Users) | undefined
   /** Serves other machines and other users without credentials too. */
   readonly allowAnonymous?: boolean | undefined

@@ -4,13 +4,10 @@ import type { Adapters } from './adapter-types.ts'
 
 type PeerAdapters = Pick<Adapters, 'peerConfig' | 'peerLog'>
 
-const USERS_KEY = 'api.restapi.basic_auth_credentials'
+const USERS_KEYS = ['api.restapi.basic_auth_credentials', 'api.pinsvcapi.basic_auth_credentials']
 
-/** Whether these settings have users. Those of the pinning service count only on a peer that has no REST API. */
-const hasUsers = (values: readonly ConfigValue[]): boolean => {
-  const valueOfKey = (name: string) => values.find(({ key }) => key === name)?.value
-  return (valueOfKey(USERS_KEY) ?? valueOfKey('api.pinsvcapi.basic_auth_credentials') ?? 'null') !== 'null'
-}
+const hasUsers = (values: readonly ConfigValue[]): boolean =>
+  values.some(({ key, value }) => USERS_KEYS.includes(key) && value !== 'null')
 
 /** Adapters for the settings and the log of a peer. An API without users withholds those of a peer that has users. */
 export const protectedPeerAdapters = (derived: PeerAdapters): PeerAdapters => {
@@ -18,7 +15,7 @@ export const protectedPeerAdapters = (derived: PeerAdapters): PeerAdapters => {
     const values = await derived.peerConfig(request)
     if (request.user === undefined && hasUsers(values))
       throw new ClusterError('ACCESS_DENIED', {
-        why: `peer ${request.params.peer} requires a login for its settings and log, but this API has no users: ask that peer, or set ${USERS_KEY} here`,
+        why: `peer ${request.params.peer} requires a login for its settings and log, but this API has no users: ask that peer, or set ${USERS_KEYS[0]} here`,
       })
     return values
   }

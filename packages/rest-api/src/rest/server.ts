@@ -19,7 +19,7 @@ export interface RestServerDeps {
   readonly onAnswer?: ((record: RequestRecord) => void) | undefined
 }
 
-export interface RestServerOptions extends Pick<ApiOptions, 'allowAnonymous'> {
+export interface RestServerOptions extends Pick<ApiOptions, 'allowAnonymous' | 'fallbackUsers'> {
   /** Base directory for relative paths in the configuration. */
   readonly folder?: string
   /** Additional web pages to serve, without authentication. */
@@ -33,16 +33,16 @@ export type RestServer = ApiServer
 export const createRestServer = (
   deps: RestServerDeps,
   config: RestApiConfig = restApiConfig.parse({}),
-  { folder = '.', pages, allowAnonymous }: RestServerOptions = {},
+  { folder = '.', pages, ...access }: RestServerOptions = {},
 ): RestServer => {
   const { api: cluster, onAnswer, logger = silentLogger, clock = systemClock, tracing } = deps
-  const isOwnerOnly = config.basic_auth_credentials === null && !allowAnonymous
+  const isOwnerOnly = config.basic_auth_credentials === null && !access.allowAnonymous
   return configurable(config, (now, onConfigChange) =>
     createHttpService(
       { logger, clock, tracing },
       httpSettingsOf(config, { section: 'api.restapi', what: 'REST API', folder, isOwnerOnly }),
       () => {
-        const options = { cluster, config: now, onConfigChange, answersAll: true, allowAnonymous, logger, clock }
+        const options = { cluster, config: now, onConfigChange, answersAll: true, ...access, logger, clock }
         return createFastifyHandler(restApi, options, { onAnswer, extraPlugin: pages })
       },
     ),

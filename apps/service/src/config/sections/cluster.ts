@@ -48,11 +48,11 @@ const keys = z.strictObject({
   require_credentials: about(
     z.boolean().meta({ hidden: true }).prefault(false),
     "Whether all APIs refuse requests without credentials, even those of the peer's own user.",
-    'Accounts have the same effect, but only once the peer has reached its cluster.',
+    'A user of any API has the same effect. So do accounts, but only once the peer has reached its cluster.',
   ),
   allow_anonymous: about(
     z.boolean().meta({ hidden: true }).prefault(false),
-    "Whether an API without users serves everyone who can reach it, as in Go. By default it serves only the peer's own user and root, on this machine.",
+    "Whether an API without users of its own serves everyone who can reach it, as in Go. By default it serves only the peer's own user and root, on this machine, and only while no API has users.",
     'Other websites must still be listed in `cors_allowed_origins`. It has no effect with `require_credentials` or accounts.',
   ),
   log_level: about(

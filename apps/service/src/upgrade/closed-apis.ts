@@ -1,0 +1,13 @@
+import { apisWithoutUsers, hasUsers } from '../config/own-user.ts'
+import { type Finding, warn } from '../doctor/finding.ts'
+import { requiresCredentials } from './accounts-marker.ts'
+import type { UpgradedPeer } from './upgraded-peer.ts'
+
+/** Up to 2.0.0, a user closed only its own API, and the others still served the peer's own user and root. */
+export function closedApis({ config }: UpgradedPeer): Finding | undefined {
+  const closed = apisWithoutUsers(config)
+  if (!hasUsers(config) || closed.length === 0 || requiresCredentials(config) || config.cluster.allow_anonymous)
+    return undefined
+  const text = `this peer has users, so after the upgrade its own user and root need credentials for ${closed.join(', ')} too`
+  return warn('users', text, 'give their clients a user of api.restapi.basic_auth_credentials')
+}
