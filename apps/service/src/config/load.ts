@@ -12,6 +12,7 @@ import { applyEnvironment, type Environment } from './environment.ts'
 import { goDatastorePaths } from './go-datastore.ts'
 import { JsonError, parseJsonObject, repeatedKeys } from './json.ts'
 import { dropOldKeys } from './old-keys.ts'
+import { refuseOpenTemplate } from './open-template.ts'
 import { problemTexts } from './problems.ts'
 import { type ServiceConfig, serviceSchema } from './schema.ts'
 import { resolveReferences } from './secret-references.ts'
@@ -73,7 +74,9 @@ export async function loadConfig({ folder, env, logger }: LoadOptions): Promise<
       problems: ['a sourced configuration cannot point to another source'],
     })
   }
-  return resolveDataSymlink(readConfig(remote, url, folder, env))
+  const loaded = readConfig(remote, url, folder, env)
+  refuseOpenTemplate(loaded.config, url, loaded.origins.get('consensus.crdt.trusted_peers') !== url)
+  return resolveDataSymlink(loaded)
 }
 
 const duplicateKeyWarnings = (text: Uint8Array): readonly ConfigWarning[] =>

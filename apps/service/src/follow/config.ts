@@ -8,6 +8,7 @@ import { fromDisk, onDisk, writeDurably } from '@cluster/runtime/files'
 import { holderOfFolder } from '@cluster/runtime/lock'
 import { formatJson, JsonError, parseJsonObject } from '../config/json.ts'
 import { addAbsentObjects, CONFIG_FILE, type LoadedConfig, readConfig } from '../config/load.ts'
+import { refuseOpenTemplate, trustsEveryone } from '../config/open-template.ts'
 import { serviceSchema } from '../config/schema.ts'
 import { ipfshttpInit } from '../config/sections/ipfs.ts'
 import { fetchSource } from '../config/source.ts'
@@ -86,6 +87,13 @@ export function configOf(
   return readConfig(json, file, folder, { ...env, CLUSTER_FOLLOWERMODE: 'true' })
 }
 
+/** Like `configOf`, but refuses a template that would make the follower trust everyone. */
+export function followedConfig(follower: Follower, own: JsonObject, template: JsonObject, url: string): LoadedConfig {
+  const loaded = configOf(follower, own, template, url)
+  refuseOpenTemplate(loaded.config, url, trustsEveryone(configOf(follower, own).config))
+  return loaded
+}
+
 /** Fetches a template, and returns it with its usable part. Throws CONFIG_UNREACHABLE, CONFIG_INVALID. */
 export async function fetchTemplate(
   source: string,
@@ -143,13 +151,13 @@ async function loadWith(
   follower.logger.child('config').info(`loading configuration from ${url}`)
   try {
     const { whole, part } = await fetchTemplate(source, signal)
-    const loaded = configOf(follower, own, part, url)
+    const loaded = followedConfig(follower, own, part, url)
     logIgnored(follower, ignoredKeys(whole, part, loaded.config))
     return withWarnings(loaded, ...(await onFresh(source, part)))
   } catch (err) {
     const saved = isOneOf(err, ['CONFIG_UNREACHABLE', 'CONFIG_INVALID']) && (await savedTemplate(follower, source))
     if (!saved) throw err
-    return withWarnings(configOf(follower, own, saved, url), {
+    return withWarnings(followedConfig(follower, own, saved, url), {
       text: `using the template from the last start: ${errorText(err)}`,
       fix: "if this persists, ask the cluster's operator for the current URL",
     })
@@ -165,10 +173,10 @@ function logIgnored(follower: Follower, ignored: readonly string[]): void {
 
 function withWarnings(loaded: LoadedConfig, ...others: readonly ConfigWarning[]): LoadedConfig {
   const warnings = [...others, ...loaded.warnings]
-  if (loaded.config.consensus.crdt?.trusted_peers.includes('*'))
+  if (trustsEveryone(loaded.config))
     warnings.push({
       text: 'all peers are trusted: anyone who has the template can pin on this machine',
-      fix: "ask the cluster's operator to list the trusted peers in consensus.crdt.trusted_peers",
+      fix: 'remove "*" from consensus.crdt.trusted_peers in the settings of this follower',
     })
   return { ...loaded, warnings }
 }

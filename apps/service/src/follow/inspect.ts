@@ -7,7 +7,7 @@ import { modeOf } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { during } from '../failure.ts'
 import { clientOf } from '../status/own-client.ts'
-import { configOf, fetchTemplate, readOwn, sourceOf } from './config.ts'
+import { configOf, fetchTemplate, followedConfig, readOwn, sourceOf } from './config.ts'
 import { type Follower, print } from './follower.ts'
 import { whileLocked } from './init.ts'
 import { kuboProblem } from './kubo.ts'
@@ -20,7 +20,7 @@ export async function printInfo(follower: Follower): Promise<void> {
   const describe = async (from: string) => {
     const url = publicUrl(from)
     try {
-      configOf(follower, own, (await fetchTemplate(from)).part, url)
+      followedConfig(follower, own, (await fetchTemplate(from)).part, url)
       return `Available (${url})`
     } catch (err) {
       process.stderr.write(`${oneLine(errorText(err))}\n`)

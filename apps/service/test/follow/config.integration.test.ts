@@ -1,14 +1,18 @@
 import { once } from 'node:events'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { loadConfig } from '../../src/config/load.ts'
 import { serviceSchema } from '../../src/config/schema.ts'
 import { type Json, type JsonObject, leaves, setAt } from '../../src/config/walk.ts'
+import { findingLine } from '../../src/doctor/finding.ts'
 import { loadFollowerConfig, merged } from '../../src/follow/config.ts'
+import { sessionFor } from '../../src/follow/session.ts'
 import { LOAD_KEYS, TEMPLATE_KEYS } from '../../src/follow/template.ts'
+import { upgradeFindings } from '../../src/upgrade/run-check.ts'
 import { goldenText } from '../config/golden-file.ts'
 import { temporaryFolder } from '../folder.ts'
 
@@ -103,11 +107,57 @@ describe("a follower's configuration", () => {
     write({ source: source.replace('http://', '') })
     expect((await load()).config.cluster.peer_addresses).toEqual([ADDRESS])
   })
+})
 
-  it('warns if all peers are trusted', async () => {
+describe('a template that trusts everyone', () => {
+  const OPEN = merged(TEMPLATE, { consensus: { crdt: { trusted_peers: [TRUSTED, '*'] } } })
+  const REFUSED = /anyone who has this template could pin on this machine/
+
+  it('is refused, and not saved', async () => {
+    const { load, folder } = await follower()
+    await expect(load(OPEN)).rejects.toThrow(REFUSED)
+    expect(existsSync(join(folder, 'template.json'))).toBe(false)
+  })
+
+  it('does not replace the one that a follower has', async () => {
     const { load } = await follower()
-    const { warnings } = await load(merged(TEMPLATE, { consensus: { crdt: { trusted_peers: ['*'] } } }))
-    expect(warnings).toMatchObject([{ text: expect.stringContaining('all peers are trusted') }])
+    await load()
+    const { config, warnings } = await load(OPEN)
+    expect(config.consensus.crdt?.trusted_peers).toEqual([TRUSTED])
+    expect(warnings).toMatchObject([{ text: expect.stringMatching(REFUSED) }])
+  })
+
+  it('is refused if release 2.0.0 has saved it, until the operator corrects it', async () => {
+    const { load, folder, source } = await follower()
+    writeFileSync(join(folder, 'template.json'), JSON.stringify({ source, ...OPEN }))
+    for (const status of [200, 503]) await expect(load(OPEN, status)).rejects.toThrow(REFUSED)
+    expect((await load()).config.consensus.crdt?.trusted_peers).toEqual([TRUSTED])
+  })
+
+  it('fails the upgrade check, with a fix that suits release 2.0.0', async () => {
+    const { load, folder, source } = await follower()
+    await load(OPEN).catch(() => undefined)
+    writeFileSync(join(folder, 'template.json'), JSON.stringify({ source, ...OPEN }))
+    const session = await sessionFor({ folder, force: false, logger: new MemoryLogger(), env: {} })
+    const lines = (await Array.fromAsync(upgradeFindings(session))).map(findingLine)
+    expect(lines.join()).toMatch(/FAIL.*could pin on this machine.*CLUSTER_CRDT_TRUSTEDPEERS/s)
+  })
+
+  it.each([
+    [{ consensus: { crdt: { trusted_peers: [TRUSTED] } } }, {}, []],
+    [{}, { CLUSTER_CRDT_TRUSTEDPEERS: '*' }, [{ text: expect.stringContaining('all peers are trusted') }]],
+  ])('is followed with the own choice %j %j', async (own, env, warnings) => {
+    expect((await (await follower(own, env)).load(OPEN)).warnings).toMatchObject(warnings)
+  })
+
+  it('is refused as the source of a daemon in follower mode, but not of another', async () => {
+    const { load, folder } = await follower()
+    await load(
+      merged(JSON.parse(goldenText('service.json')), { consensus: { raft: null, ...(OPEN.consensus as JsonObject) } }),
+    ).catch(() => undefined)
+    const daemon = (env: Record<string, string>) => loadConfig({ folder, env, logger: new MemoryLogger() })
+    await expect(daemon({ CLUSTER_FOLLOWERMODE: 'true' })).rejects.toThrow(REFUSED)
+    expect((await daemon({})).config.consensus.crdt?.trusted_peers).toContain('*')
   })
 })
 
