@@ -49,7 +49,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   PUBLISH_REFUSED: 'the content that would become public is a backup, has `.git` or `.env`, or cannot be read',
   HIDDEN_ENTRIES: 'the content that would become public has hidden entries, which the request has not allowed',
   BACKUPS_EXPOSED:
-    'a backup, or a peer that enters the cluster, would put backups on an IPFS node that serves strangers',
+    'a backup, or a peer that enters the cluster, would put private content on an IPFS node that serves strangers',
   KEEP_UNCONFIRMED: 'a new `keep` would unpin versions that the policy of the name keeps, and lacks a confirmation',
   VERSION_REFUSED: 'an upload with `keep` is empty, has several roots, or has the name of a website or of a backup',
   BUCKET_NOT_FOUND: 'the account has no such bucket',

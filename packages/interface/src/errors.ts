@@ -250,7 +250,7 @@ export const ERRORS: ErrorTable = {
   },
   BACKUPS_EXPOSED: {
     text: ({ why }) => why,
-    fix: 'give that peer an embedded node whose `network` is private or fetching, or set ipfs_connector.ipfshttp.private_swarm if its Kubo is in a private swarm. To accept that anyone who learns its CID can read a backup, run `ipfs-cluster-ctl public-backups allow` once, on a running cluster',
+    fix: 'give that peer an embedded node whose `network` is private or fetching, or set ipfs_connector.ipfshttp.private_swarm if its Kubo is in a private swarm. To accept that anyone who learns a CID can read its content, backups too, run `ipfs-cluster-ctl public-backups allow` once, on a running cluster',
   },
   VERSION_REFUSED: {
     text: ({ why }) => why,

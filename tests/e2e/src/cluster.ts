@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SlowLink } from '@cluster/testkit'
@@ -18,6 +18,18 @@ const initialize = (peer: Peer, changes: Changes): Promise<void> =>
     ? quickInit(peer)
     : peer.init(changes.initArgs)
 
+/**
+ * Records the Kubo of each peer as admitted, if the others have embedded nodes. `public-backups allow` needs a running
+ * cluster, and would add a pin.
+ */
+export async function admitKubos(peers: readonly Peer[]): Promise<void> {
+  if (!peers.some(({ setup }) => setup.ipfs === 'embedded')) return
+  for (const { id, setup } of peers.filter(({ setup }) => setup.ipfs !== 'embedded')) {
+    await mkdir(join(setup.folder, 'raft'), { recursive: true, mode: 0o700 })
+    await writeFile(join(setup.folder, 'raft/own-node.json'), JSON.stringify({ peers: { [id]: 'public' } }))
+  }
+}
+
 /** Sets up a fixed peerset as documented, then starts all daemons concurrently. Resolves when all are ready. */
 export async function startFixed(peers: readonly Peer[], timeoutMs?: number): Promise<void> {
   const ids = peers.map(({ id }) => id)
@@ -25,6 +37,7 @@ export async function startFixed(peers: readonly Peer[], timeoutMs?: number): Pr
     await peer.writePeerstore(peers)
     await peer.configure({ 'consensus.raft.init_peerset': ids })
   }
+  await admitKubos(peers)
   for (const peer of peers) peer.start()
   await Promise.all(peers.map((peer) => peer.ready(timeoutMs)))
 }

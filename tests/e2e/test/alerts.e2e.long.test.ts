@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
-import { TestCluster } from '../src/cluster.ts'
+import { admitKubos, TestCluster } from '../src/cluster.ts'
 import { runCommand } from '../src/command.ts'
 import { freePorts } from '../src/ports.ts'
 import { NEEDS_PROMETHEUS, promtool, RULES_FILE, startPrometheus } from '../src/prometheus.ts'
@@ -35,6 +35,7 @@ async function troubledPeers(cluster: TestCluster) {
       'observations.metrics.prometheus_endpoint': `/ip4/127.0.0.1/tcp/${ports[i]}`,
     })
   }
+  await admitKubos(cluster.peers)
   await writeFile(join(a.setup.folder, 'backups'), 'not a directory')
   await a.configure(await issueCertificate(cluster.folder, 1))
   return { a, b, c, targets: ports.map((port) => `127.0.0.1:${port}`) }

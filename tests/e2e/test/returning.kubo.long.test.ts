@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { PUBLIC_BACKUPS } from '@cluster/interface'
 import { Kubo } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
@@ -15,6 +16,9 @@ it('a rejoining peer releases the pins that it no longer needs, and nothing else
   if (!first || !second) throw new RangeError('two peers')
   const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
   await cluster.startFixed()
+  // Each removal leaves a private cluster. Kubo pins the consent too.
+  await first.ctlOk('public-backups', 'allow')
+  initial.push(PUBLIC_BACKUPS.cid)
   const { peers } = cluster
   const add = async (text: string) => {
     const cid = await addText(first, 'file', text)

@@ -51,10 +51,11 @@ it('every kind of upload to and from a Go peer survives garbage collection', ski
   await using cluster = await MixedCluster.create()
   const embedded = { peer: await cluster.addOurs({}, { ipfs: 'embedded' }) }
   const withKubo = { peer: await cluster.addOurs({}, { ipfs: { kubo: kubo.api } }), kubo }
-  embedded.peer.start()
-  await embedded.peer.ready()
-  withKubo.peer.start({ args: ['--bootstrap', embedded.peer.address] })
+  // A cluster that the embedded node had founded would be private.
+  withKubo.peer.start()
   await withKubo.peer.ready()
+  embedded.peer.start({ args: ['--bootstrap', withKubo.peer.address] })
+  await embedded.peer.ready()
   const go = await cluster.addGo('gopeer', { claimsIpfs: true })
   if (!(go instanceof GoPeer)) throw new TypeError('only gopeer exposes its blocks')
   await go.join(embedded.peer.address)

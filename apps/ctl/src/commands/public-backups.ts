@@ -7,9 +7,9 @@ export class PublicBackupsAllow extends BaseCommand {
   static override description = `
 Kubo, and an embedded node whose "network" is public, announce what they store and
 serve it to anyone. A cluster with such a node refuses "save" and S3 buckets, and a
-cluster with backups or buckets refuses such a peer. This command ends these refusals
-for the whole cluster, by adding the pin "${PUBLIC_BACKUPS.name}". Strangers
-can then read every backup and every account's objects, unless they are encrypted.`
+cluster that is private, or has backups or buckets, refuses such a peer. This command ends
+these refusals for the whole cluster, by adding the pin "${PUBLIC_BACKUPS.name}".
+Strangers can then read every upload, backup and object, unless it is encrypted.`
   static override strict = true
 
   async run(): Promise<void> {

@@ -14,6 +14,7 @@ import { foreignUploads } from './foreign-uploads.ts'
 import { dataFormatOf, isBefore } from './format-marker.ts'
 import { fullKubo } from './full-kubo.ts'
 import { keptVersions } from './kept-versions.ts'
+import { privateCluster } from './private-cluster.ts'
 import { removedPeers } from './removed-peers.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
@@ -40,6 +41,7 @@ const CHANGES: readonly Change[] = [
   { release: '3.0.0', check: keptVersions },
   { release: '3.0.0', check: removedPeers },
   { release: '3.0.0', check: closedApis },
+  { release: '3.0.0', check: privateCluster },
 ]
 
 /** Warns of the changes that affect a peer, since the release that last used its data. */

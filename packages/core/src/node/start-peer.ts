@@ -184,13 +184,14 @@ async function open<Session extends ConsensusSession>(
   const subscribers: Subscribers = new Map()
   const credentials = credentialPolicyOf(options, { ...context, folder, hasNewData: await hasNewData(options, folder) })
   const whileStarting = () => (provider.supportsAccounts && serving === undefined ? credentials : undefined)
+  const mayServeStrangers = () => serving?.internals.backupGuard.mayServeStrangers === true
   const server = network.serve({
     handlers: peerHandlers(() => served().local, {
       handshake: provider.handshake?.bind(provider),
       deliver: (from, topic, data) => subscribers.get(topic)?.(data, from),
       requireCredentials: () => whileStarting()?.requireOf(self),
       prepareAccountsUpgrade: (version) => whileStarting()?.prepareUpgradeOf(self, version),
-      node: ipfs.refusesStrangers() ? 'private' : 'public',
+      node: () => (ipfs.refusesStrangers() ? 'private' : mayServeStrangers() ? 'public' : 'new'),
       hasNewData: credentials.hasNewData,
     }),
     isTrusted: (peer) => served().session.peers.isTrusted(peer),
@@ -199,7 +200,7 @@ async function open<Session extends ConsensusSession>(
         ? credentials.confirm(call)
         : undefined,
   })
-  options.ipfs.serveStrangersIf?.(() => serving?.internals.backupGuard.mayServeStrangers === true)
+  options.ipfs.serveStrangersIf?.(mayServeStrangers)
   // Register all protocols before the first connection is made. Go peers cache the protocol list from the first libp2p
   // identify response, so they would miss protocols registered later.
   const start = async (...components: readonly Startable[]) => {

@@ -18,7 +18,7 @@ const PUBLIC: WorldOptions = {
         throw new ClusterError('CONTENT_NOT_HERE', { cid: wanted.cid })
       return pin(wanted, options)
     }
-    return {}
+    return { connections: { onConnect: () => () => {}, connected: () => [PEERS[0]] } }
   },
 }
 let world: World
@@ -66,16 +66,28 @@ it('a public follower starts, but does not fetch the backup until that is accept
   expect(await pinnedBySecond()).toEqual([true, true])
 })
 
-it('a running public peer does not fetch a backup that was made without knowledge of it', async () => {
+it('a public peer does not start among private ones, but a public follower does', async () => {
   world = await World.start(1, {}, [], PRIVATE)
+  await expect(world.join(PUBLIC)).rejects.toThrow('this cluster is private')
+  world.peers.delete(PEERS[1])
+  await world.join(PUBLIC, { followerMode: true })
+})
+
+async function startMixed(): Promise<void> {
+  world = await World.start(1, {}, [], PRIVATE)
+  await accept()
   await world.join(PUBLIC)
+  await world.run(world.first.cluster.unpin(PUBLIC_BACKUPS.cid))
+}
+
+it('a running public peer does not fetch a backup that was made without knowledge of it', async () => {
+  await startMixed()
   for (const pin of [BACKUP, PLAIN]) await world.first.deps.consensus.logPin(pin)
   expect(await pinnedBySecond()).toEqual([false, true])
 })
 
 it('a backup is refused while a public peer is offline', async () => {
-  world = await World.start(1, {}, [], PRIVATE)
-  await world.join(PUBLIC)
+  await startMixed()
   await world.clock.advance(30_000)
   world.crash(1)
   await world.clock.advance(600_000)

@@ -43,7 +43,7 @@ export interface WorldOptions extends Omit<ProviderOptions, 'ready'> {
   /** Fills a peer's stores before it starts, and returns further ones. */
   readonly prepare?: (
     stores: Pick<Peer, 'ipfs' | 'ledger'>,
-  ) => Promise<Pick<PeerOptions, 'adoption' | 'history' | 'files'>>
+  ) => Promise<Pick<PeerOptions, 'adoption' | 'history' | 'connections' | 'files'>>
 }
 
 export const testSettings: ClusterSettings = {
@@ -278,7 +278,7 @@ export class World extends MemoryConsensus {
       const callee = this.peers.get(peer)?.deps
       const isRefused = callee?.consensus.sync && peerMethods[name].access !== 'open' && !callee.peerSet.isTrusted(self)
       if (isRefused && this.isLinked(self, peer)) throw new ClusterError('RPC_NOT_AUTHORIZED', { method: name })
-      const node = this.peers.get(peer)?.ipfs.refusesStrangers === false ? 'public' : 'private'
+      const node = () => (this.peers.get(peer)?.ipfs.refusesStrangers === false ? 'public' : 'private')
       const ofPeer = handlers.get(peer) ?? peerHandlers(() => reach(peer), { node })
       if (callee !== undefined) handlers.set(peer, ofPeer)
       return Reflect.get(ofPeer, name)

@@ -4,22 +4,31 @@ import { MemberRecords, type MemberRecordsDeps } from './member-records.ts'
 import type { RemotePeers } from './remote-peers.ts'
 
 /**
- * Whether an IPFS node serves strangers. A member records a public node that it has known as private as `opened`. These
- * names are stored and sent to other peers.
+ * Whether an IPFS node serves strangers. A `public` one has been admitted to its cluster. Until then, it is `opened` if
+ * it has been known as private, and else `new`. These names are stored and sent to other peers.
  */
-const NODE_KINDS = ['opened', 'public', 'private'] as const
+const NODE_KINDS = ['opened', 'public', 'new', 'private'] as const
 export type NodeKind = (typeof NODE_KINDS)[number]
 
-/** A peer lists its kind among its features, which it tells anyone, even before it has joined a cluster. */
-export const featureOf = (kind: NodeKind): string => `${kind}-node`
+/** A starting peer does not know what its node has been, so it tells no `opened`. */
+export type ToldKind = Exclude<NodeKind, 'opened'>
+
+const featureOf = (kind: ToldKind): string => `${kind}-node`
+
+/**
+ * A peer lists its kind among its features, which it tells anyone, even before it has joined a cluster. Release 2.0.0
+ * does not know `new`.
+ */
+export const featuresOfNode = (kind: ToldKind): readonly string[] =>
+  kind === 'new' ? [featureOf('new'), featureOf('public')] : [featureOf(kind)]
 
 export const wasPrivate = (kind: NodeKind | undefined): boolean => kind === 'private' || kind === 'opened'
 
 type Remote = Pick<RemotePeers, 'features' | 'overview' | 'recordedNode'>
 
-export async function queryNode(remote: Remote, peer: PeerId, options?: AbortOptions): Promise<NodeKind> {
+export async function queryNode(remote: Remote, peer: PeerId, options?: AbortOptions): Promise<ToldKind> {
   const features = await ifSupported(remote.features(peer, options))
-  const kind = NODE_KINDS.find((each) => features?.includes(featureOf(each)))
+  const kind = (['new', 'public', 'private'] as const).find((each) => features?.includes(featureOf(each)))
   if (kind !== undefined) return kind
   // Release 1.3.0 tells only its members. A peer that does not tell counts as public.
   return (await ifSupported(remote.overview(peer, options)))?.refusesStrangers ? 'private' : 'public'
@@ -33,8 +42,12 @@ export function memberNodes({ remote, ...deps }: MemberRecordsDeps & { readonly 
     answers: NODE_KINDS,
     async ask(peer, options) {
       const kind = await queryNode(remote, peer, options)
-      return kind === 'public' && wasPrivate(nodes.recorded(peer)) ? 'opened' : kind
+      if (kind !== 'new') return kind
+      // A public member also tells `new` while it restarts, or after it has lost its disk.
+      const known = nodes.recorded(peer)
+      return wasPrivate(known) ? 'opened' : (known ?? 'new')
     },
+    isProvisional: (kind) => kind === 'new' || kind === 'opened',
     askAbout: (other, peer, options) => remote.recordedNode(other, peer, options),
   })
   return nodes

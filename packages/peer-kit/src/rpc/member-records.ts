@@ -20,6 +20,8 @@ interface Question<T> {
   /** If members disagree, the first of these is the safe one to assume. */
   readonly answers: readonly T[]
   ask(peer: PeerId, options: AbortOptions): Promise<T>
+  /** Whether an answer can change without a restart, so that the peer must be asked again. */
+  isProvisional?(answer: T): boolean
   /** Asks `other` for its record of `peer`. */
   askAbout(other: PeerId, peer: PeerId, options: AbortOptions): Promise<string | undefined>
 }
@@ -159,7 +161,8 @@ export class MemberRecords<T extends string> {
     const query: Promise<T> = within(clock, QUERY_TIMEOUT_MS, this.#stopping, (to) => this.#question.ask(peer, to))
       .then((answer) => {
         // After a new connection, this answer may be that of the peer's former process.
-        if (isLatest()) this.#record(peer, answer, clock.monotonic())
+        if (isLatest())
+          this.#record(peer, answer, this.#question.isProvisional?.(answer) ? undefined : clock.monotonic())
         return answer
       })
       .finally(() => isLatest() && this.#queries.delete(peer))

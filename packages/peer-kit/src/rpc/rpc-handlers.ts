@@ -1,7 +1,7 @@
 import { type Block, ClusterError, type PeerId } from '@cluster/interface'
 import { answers, type Handlers } from '@cluster/rpc'
 import { releaseBuffer } from '@cluster/runtime/buffers'
-import { featureOf, type NodeKind } from './member-nodes.ts'
+import { featuresOfNode, type ToldKind } from './member-nodes.ts'
 import { type PeerMethods, peerMethods, UNCONDITIONAL } from './methods.ts'
 import type { LocalPeer } from './remote-peers.ts'
 import type { BatchMessage } from './uploads.ts'
@@ -16,7 +16,7 @@ export interface EarlyHandlers {
   readonly requireCredentials?: () => Promise<void> | undefined
   readonly prepareAccountsUpgrade?: (version: number) => Promise<void> | undefined
   readonly hasNewData?: boolean
-  readonly node?: NodeKind
+  readonly node?: () => ToldKind
 }
 
 const starting = (): never => {
@@ -104,7 +104,7 @@ const featuresOf = ({ hasNewData, node }: EarlyHandlers): string[] => [
   'pull-blocks',
   'accounts-v3',
   ...(hasNewData ? ['new-data'] : []),
-  ...(node ? [featureOf(node)] : []),
+  ...(node ? featuresOfNode(node()) : []),
 ]
 
 /** Go replies to these methods with an empty struct. */

@@ -1,4 +1,4 @@
-/** Keeps backups away from IPFS nodes that serve strangers (docs/internals/content.md#backups-and-strangers). */
+/** Keeps private content away from IPFS nodes that serve strangers (docs/internals/content.md#backups-and-strangers). */
 
 import { formerPrivateContent, type PrivateContent, privateContent } from '@cluster/accounts'
 import {
@@ -19,7 +19,7 @@ import { Cached, ownPin } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { MemberRecords, MemberRecordsDeps, RemotePeers } from '@cluster/peer-kit/rpc'
 import { memberNodes, type NodeKind, queryNode, savedAnswers, wasPrivate } from '@cluster/peer-kit/rpc'
-import { type JsonFiles, unlessAborted, within } from '@cluster/runtime'
+import { callAll, type JsonFiles, unlessAborted, within } from '@cluster/runtime'
 import type { PeerNames } from './peer-names.ts'
 
 /** What this peer's own node has been so far. It is `new` until the peer has entered a cluster. */
@@ -29,9 +29,11 @@ type OwnKind = (typeof OWN_KINDS)[number]
 
 export interface BackupGuardDeps extends MemberRecordsDeps {
   readonly consensus: Pick<ConsensusSession, 'pinset' | 'accountLog' | 'peers'>
-  readonly policy: Pick<ConsensusPolicy, 'catchUp' | 'sync' | 'changesMembers' | 'mayWrite'>
+  readonly policy: Pick<ConsensusPolicy, 'catchUp' | 'sync' | 'changesMembers' | 'findsPeersByMetrics' | 'mayWrite'>
   readonly ipfs: Pick<IpfsPort, 'refusesStrangers'>
-  readonly remote: Pick<RemotePeers, 'features' | 'overview' | 'recordedNode'>
+  readonly remote: Pick<RemotePeers, 'features' | 'id' | 'overview' | 'recordedNode'>
+  /** All connected peers, whether or not they are members. */
+  readonly connected: () => readonly PeerId[]
   readonly peerNames: Pick<PeerNames, 'nameOf'>
   /** The pins in this peer's history. */
   readonly formerPins: (options: AbortOptions) => AsyncIterable<readonly Pin[]>
@@ -69,7 +71,7 @@ export class BackupGuard {
     this.#privateNodes = new Cached(deps.clock, NODES_TTL_MS, () => this.#assertPrivateNodes('objects', false, {}))
   }
 
-  /** False while it is unknown whether a node that has become public holds backups. */
+  /** False until a public node has been admitted. */
   get mayServeStrangers(): boolean {
     return this.#own === 'public'
   }
@@ -115,10 +117,8 @@ export class BackupGuard {
   }
 
   async #assertPrivateNodes(what: 'a backup' | 'objects', namesPeers: boolean, options: AbortOptions): Promise<void> {
-    const { consensus, policy } = this.#deps
-    const peers = new Set([...consensus.peers.storagePeers(), ...(policy.sync.offlinePeers?.() ?? [])])
-    const kinds = await this.#byKind([...peers], options)
-    const [open, unknown] = [[...(kinds.public ?? []), ...(kinds.opened ?? [])], kinds.unknown ?? []]
+    const { private: _, unknown = [], ...others } = await this.#byKind(this.#members(), options)
+    const open = Object.values(others).flat()
     if (open.length + unknown.length === 0) return
     // Only accounts have objects, so their operator gets no other message.
     const fix = what === 'objects' ? `ask its operator to ${FIXES}` : 'ask its operator'
@@ -131,45 +131,60 @@ export class BackupGuard {
     )
   }
 
-  /** Whether a join token must keep out a node that serves strangers. That also protects plain uploads. */
-  async isPrivate(): Promise<boolean> {
-    return this.#kind === 'private' ? !(await this.#isAccepted()) : (await this.#privateContent({})) !== undefined
-  }
-
   /** Whether `save` or a bucket is in use, and needs private nodes. It is cheap enough for `health`, but may lag. */
   async hasPrivateVersions(): Promise<boolean> {
     return (await this.#hasVersions.get()) && !(await this.#isAccepted())
   }
 
+  /** Whether a join token must keep out a node that serves strangers. */
+  async isPrivate(): Promise<boolean> {
+    return (await this.#whyPrivate({})) !== undefined
+  }
+
   /** Call this before a peer is added. Throws BACKUPS_EXPOSED. */
   async assertMayJoin(peer: PeerId, options: AbortOptions): Promise<void> {
-    const { consensus, policy, remote, clock } = this.#deps
+    const { consensus, policy, remote, clock, isConnected } = this.#deps
     if (!policy.changesMembers || consensus.peers.storagePeers().includes(peer)) return
-    const content = await this.#privateContent(options)
-    if (content === undefined) return
-    const kind = await within(clock, QUERY_TIMEOUT_MS, options, (to) => queryNode(remote, peer, to))
-    if (kind === 'private') return
+    const why = await this.#whyPrivate(options)
+    if (why === undefined) return
+    try {
+      if ((await within(clock, QUERY_TIMEOUT_MS, options, (to) => queryNode(remote, peer, to))) === 'private') return
+    } catch (err) {
+      // A peer may be added before it runs. Like one of a fixed peerset, it then meets `assertMayRun`.
+      if (why === 'is private' && !isConnected(peer) && !options.signal?.aborted) return
+      throw err
+    }
     await policy.catchUp(options)
     if (await this.#isAccepted()) return
-    throw refusal(
-      `this cluster has ${content}, but the IPFS node of ${peer} serves strangers, or that peer runs an earlier release. Fix: ${FIXES}`,
-    )
+    throw refusal(`this cluster ${why}, but the IPFS node of ${peer} serves strangers. Fix: ${FIXES}`)
   }
 
   /**
-   * Call this once the peer has caught up, and before it pins. It covers the ways in that `assertMayJoin` does not see,
-   * such as a restart with another node. Throws BACKUPS_EXPOSED.
+   * Call this once the peer has caught up, and before it pins. It covers the ways in that no member decides on: a fixed
+   * peerset, crdt, and a restart with another node or without a log. Throws BACKUPS_EXPOSED.
    */
   async assertMayRun(): Promise<void> {
     if (this.#kind === 'private' || this.#own === 'public') return
-    const { policy } = this.#deps
+    const { policy, self } = this.#deps
     // The operator of a collaborative cluster has no say in a follower's node, so `fetchRefusal` has to do.
     if (!policy.changesMembers && !policy.mayWrite && this.#own !== 'private') return this.#record('public')
-    // Releases up to 1.3.0 kept no record, and an upgrade must not stop a peer that was public before.
-    const hasChanged = this.#own !== undefined || wasPrivate(await this.nodes.recordedByOthers(this.#deps.self, {}))
-    const content = hasChanged && (await this.#privateContent({}))
-    if (content) throw refusal(`this cluster has ${content}, but the IPFS node of this peer serves strangers`)
+    // Go and releases up to 1.3.0 kept no record, and an upgrade must not stop a peer that was public before.
+    const isEntering = this.#own !== undefined || wasPrivate(await this.nodes.recordedByOthers(self, {}))
+    const why = isEntering && (await this.#whyPrivate({}))
+    if (why) throw refusal(`this cluster ${why}, but the IPFS node of this peer serves strangers`)
     await this.#record('public')
+  }
+
+  /** The one check for every way in. Says why a public node needs the administrators' consent to enter, if it does. */
+  async #whyPrivate(options: AbortOptions): Promise<`has ${PrivateContent}` | 'is private' | undefined> {
+    if (await this.#isAccepted()) return undefined
+    const content = await this.#privateContent(options)
+    if (content !== undefined) return `has ${content}`
+    if (this.#own === 'public') return undefined
+    const members = await this.#byKind(await this.#askForMembers(options), options)
+    // Nodes that wait to be admitted are no precedent for each other.
+    if (members.public) return undefined
+    return members.private || members.opened ? 'is private' : undefined
   }
 
   /**
@@ -195,7 +210,6 @@ export class BackupGuard {
   /** What has been removed counts, since the nodes keep its blocks. */
   async #privateContent(options: AbortOptions): Promise<PrivateContent | undefined> {
     const { pinset, accountLog } = this.#deps.consensus
-    if (await this.#isAccepted()) return undefined
     for (const find of [privateContent, formerPrivateContent]) {
       const found = accountLog && (await find(accountLog.rows, options))
       if (found !== undefined) return found
@@ -207,6 +221,22 @@ export class BackupGuard {
     return undefined
   }
 
+  #members(): readonly PeerId[] {
+    const { consensus, policy } = this.#deps
+    return [...new Set([...consensus.peers.storagePeers(), ...(policy.sync.offlinePeers?.() ?? [])])]
+  }
+
+  /** A crdt peer that has just started has no metrics yet, so it asks the trusted peers that it has reached. */
+  async #askForMembers(options: AbortOptions): Promise<readonly PeerId[]> {
+    const { self, consensus, policy, remote, clock, connected } = this.#deps
+    const all = new Set([self, ...this.#members()])
+    const asked = policy.findsPeersByMetrics ? connected().filter((peer) => consensus.peers.isTrusted(peer)) : []
+    const ask = (peer: PeerId, to: AbortOptions) => remote.id(peer, to)
+    for await (const reply of callAll(asked, ask, { ...options, clock, limitMs: QUERY_TIMEOUT_MS }))
+      if ('value' in reply) for (const peer of reply.value.clusterPeers) all.add(peer)
+    return [...all]
+  }
+
   async #byKind(peers: readonly PeerId[], options: AbortOptions) {
     const kinds = await Promise.all(peers.map((peer) => this.#kindOf(peer, options)))
     options.signal?.throwIfAborted()
@@ -214,12 +244,19 @@ export class BackupGuard {
   }
 
   async #kindOf(peer: PeerId, options: AbortOptions): Promise<NodeKind | undefined> {
-    if (peer === this.#deps.self) return this.#kind
+    if (peer === this.#deps.self) return this.#ownKind(options)
     // A peer that neither answers nor has a record is unknown, for which `save` is refused by its name.
     const kind = await this.nodes.of(peer, options).catch(() => undefined)
-    if (kind !== 'private' || this.#deps.isConnected(peer)) return kind
-    // The peer may have changed its node while this one was down.
-    return (await this.nodes.recordedByOthers(peer, options)) ?? kind
+    // The peer may have changed its node while this one was down, or have been admitted before this one met it.
+    const mayBeOutdated = kind === 'new' || (kind === 'private' && !this.#deps.isConnected(peer))
+    return mayBeOutdated ? ((await this.nodes.recordedByOthers(peer, options)) ?? kind) : kind
+  }
+
+  async #ownKind(options: AbortOptions): Promise<NodeKind> {
+    if (this.#kind === 'private' || this.#own === 'public') return this.#kind
+    // After the loss of its disk, only the members know what this peer's node has been.
+    const former = this.#own === 'private' ? this.#own : await this.nodes.recordedByOthers(this.#deps.self, options)
+    return wasPrivate(former) ? 'opened' : (former ?? 'new')
   }
 
   #names(peers: readonly PeerId[]): string {

@@ -167,6 +167,7 @@ function wireBackupGuard({ ports, common }: MembershipInputs, peerNames: PeerNam
     isRestart,
     isConnected,
     connections,
+    connected: () => connections?.connected?.() ?? [],
     clock,
     logger,
   })
