@@ -47,3 +47,12 @@ test.each([
     apis === undefined ? [] : [expect.stringContaining(`need credentials for ${apis} too`)],
   )
 })
+
+test.each([
+  [{}, 1],
+  [USERS, 0],
+  [{ 'cluster.allow_anonymous': true }, 0],
+])('with %j, upgrade-check says whether a removal closes the cluster port', async (settings, count) => {
+  const lines = await upgradedPeer(settings, '2.0.0').lines('cluster port')
+  expect(lines).toEqual(Array(count).fill(expect.stringContaining('by the secret alone')))
+})

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Clock, PinType, pinOf } from '@cluster/interface'
 import { eventually, MemoryLogger, systemClock, VirtualClock } from '@cluster/testkit'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createClient } from '../src/client/index.ts'
 import { createRestServer, restApiConfig } from '../src/index.ts'
 import { createApiHost, createDialer, serveLibp2p } from '../src/libp2p/index.ts'
@@ -16,13 +16,18 @@ const SECRET = new Uint8Array(32).fill(7)
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
 /** Starts a REST server that is only reachable over libp2p. */
-const startServer = async (section: object = {}, clock: Clock = systemClock, hasClusterSecret = true) => {
+const startServer = async (
+  section: object = {},
+  clock: Clock = systemClock,
+  hasClusterSecret = true,
+  secretAdmits?: () => Promise<boolean>,
+) => {
   const api = fakeApi()
   const config = restApiConfig.parse({ http_listen_multiaddress: [], ...section })
   const server = createRestServer({ api, clock: new VirtualClock(), logger: new MemoryLogger() }, config)
   await server.start()
   const host = await createApiHost({ listen: ['/ip4/127.0.0.1/tcp/0'], secret: SECRET })
-  await serveLibp2p(host, server.attach, clock, { hasClusterSecret })
+  await serveLibp2p(host, server.attach, clock, { hasClusterSecret, secretAdmits })
   onTestFinished(async () => {
     await host.stop()
     await server.stop()
@@ -40,6 +45,26 @@ describe('the REST API over libp2p', () => {
   test('needs credentials on a host that the cluster secret does not protect', async () => {
     const { client } = await clientOf((await startServer({}, systemClock, false)).address)
     await expect(client.id()).rejects.toMatchObject({ code: 'ACCESS_DENIED' })
+  })
+
+  test('needs credentials once the secret no longer admits, and closes the requests that had none', async () => {
+    const clock = new VirtualClock()
+    let admits = true
+    const { address, api } = await startServer({}, clock, true, async () => admits)
+    const { client } = await clientOf(address)
+    const endless = async function* () {
+      yield new Uint8Array(1 << 20)
+      await new Promise(() => {})
+    }
+    const add = vi.spyOn(api, 'add')
+    const upload = Array.fromAsync(client.add([{ type: 'file', path: 'f', content: endless() }])).catch(() => 'closed')
+    await eventually(() => expect(add).toHaveBeenCalled())
+    await clock.advance(5_000)
+    expect(await Promise.race([upload, client.id().then(() => 'open')])).toBe('open')
+    admits = false
+    await expect(client.id()).rejects.toThrow('which a removed peer knows too')
+    await clock.advance(1_000)
+    expect(await upload).toBe('closed')
   })
 
   test('responds as it does over TCP', async () => {

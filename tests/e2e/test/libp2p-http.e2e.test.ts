@@ -1,8 +1,11 @@
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
 import type { Peer } from '../src/peer.ts'
+import { untilAllocatable } from '../src/uploads.ts'
 
 /** A key used only by this test. */
 const API_HOST = {
@@ -50,6 +53,23 @@ describe('the REST API over libp2p', () => {
     expect(code).toBe(1)
     expect(stdout).toContain('Code: 0')
     expect(stdout).toContain('set CLUSTER_SECRET')
+  })
+
+  it('no longer takes the secret for credentials after a peer with backups was removed', async () => {
+    await using own = await TestCluster.create()
+    const [first, removed] = await own.addPeers(2)
+    if (!first || !removed) throw new RangeError('two peers')
+    await own.startFixed()
+    await untilAllocatable([first], 2)
+    const folder = join(own.folder, 'documents')
+    await mkdir(folder)
+    await writeFile(join(folder, 'diary'), 'diary')
+    await first.ctlOk('save', folder)
+    const list = () => ctl(first.address, '--secret', own.secret, 'pin', 'ls')
+    expect((await list()).stdout).toContain('documents')
+    await first.ctlOk('peers', 'rm', removed.id)
+    expect((await list()).stdout).toContain('which a removed peer knows too')
+    expect(await first.ctlOk('pin', 'ls')).toContain('documents')
   })
 
   it('can use a separate host, open to anyone with credentials', async () => {

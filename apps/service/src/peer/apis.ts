@@ -79,7 +79,7 @@ export class Apis {
   /**
    * Serves the REST API on the peer's libp2p host, unless the API has its own host. Call this before the host starts.
    */
-  async offerOn(host: Host): Promise<void> {
+  async offerOn(host: Host, secretAdmits: () => Promise<boolean>): Promise<void> {
     const { config, clock } = this.#deps
     const { restapi } = config.api
     if (restapi === undefined || restapi.libp2p_listen_multiaddress.length > 0) return
@@ -87,7 +87,7 @@ export class Apis {
       if (this.#attach === undefined) connection.destroy()
       else this.#attach(connection)
     }
-    await serveLibp2p(host, accept, clock, { hasClusterSecret: config.cluster.secret !== undefined })
+    await serveLibp2p(host, accept, clock, { hasClusterSecret: config.cluster.secret !== undefined, secretAdmits })
   }
 
   /**

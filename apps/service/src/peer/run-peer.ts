@@ -36,11 +36,11 @@ import { relayOptionsOf } from './relay.ts'
 import { peerSettings, peerstorePath } from './settings.ts'
 
 const starting = () => new ClusterError('STARTING', {})
-const noView = (): never => {
+const notStarted = (): never => {
   throw starting()
 }
 /** The cluster of a peer that does not exist yet. */
-const STARTING = { ...withRefusals({}, starting), viewOf: noView, uploadViewOf: noView }
+const STARTING = { ...withRefusals({}, starting), viewOf: notStarted, uploadViewOf: notStarted }
 
 export interface RunPeerOptions {
   configFolder: string
@@ -147,7 +147,7 @@ async function startDaemonPeer(
     metrics,
     logger: logger.child('cluster'),
   })
-  if (consensus.sharesHost) await apis.offerOn(network.host)
+  if (consensus.sharesHost) await apis.offerOn(network.host, async () => (peer ?? notStarted()).secretAdmits())
   await onDuplicateIdentity(network.host, (place, from) => {
     if (!consensus.believes(peer, from)) return
     const error = new ClusterError('IDENTITY_IN_USE', { peer: identity.id, place })

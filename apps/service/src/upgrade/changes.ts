@@ -7,7 +7,7 @@ import { anonymousClients, otherWebsites } from './anonymous-access.ts'
 import { backupQuotas } from './backup-quotas.ts'
 import { bucketsInHosts } from './buckets-in-hosts.ts'
 import { certificateVariables } from './certificate-variables.ts'
-import { closedApis } from './closed-apis.ts'
+import { closedApis, secretOnClusterPort } from './closed-apis.ts'
 import { emptyVariables } from './empty-variables.ts'
 import { exposedBackups } from './exposed-backups.ts'
 import { foreignUploads } from './foreign-uploads.ts'
@@ -42,6 +42,7 @@ const CHANGES: readonly Change[] = [
   { release: '3.0.0', check: removedPeers },
   { release: '3.0.0', check: closedApis },
   { release: '3.0.0', check: privateCluster },
+  { release: '3.0.0', check: secretOnClusterPort },
 ]
 
 /** Warns of the changes that affect a peer, since the release that last used its data. */

@@ -11,3 +11,15 @@ export function closedApis({ config }: UpgradedPeer): Finding | undefined {
   const text = `this peer has users, so after the upgrade its own user and root need credentials for ${closed.join(', ')} too`
   return warn('users', text, 'give their clients a user of api.restapi.basic_auth_credentials')
 }
+
+/** Up to 2.0.0, the secret stood in for credentials on the cluster port, whoever had been removed. */
+export function secretOnClusterPort({ config }: UpgradedPeer): Finding | undefined {
+  const { api, cluster, consensus } = config
+  const isOffered = consensus.raft && cluster.secret && api.restapi?.libp2p_listen_multiaddress.length === 0
+  if (!isOffered || hasUsers(config) || requiresCredentials(config) || cluster.allow_anonymous) return undefined
+  return warn(
+    'cluster port',
+    'after the upgrade, removing a peer from a cluster with backups ends the access to the REST API by the secret alone',
+    'only if a client uses `--secret`, set api.restapi.basic_auth_credentials and give it a password',
+  )
+}

@@ -22,15 +22,20 @@ export interface AnonymousPolicy {
 
 const PROXY_HEADERS = ['forwarded', 'x-forwarded-for', 'x-forwarded-host', 'x-forwarded-proto', 'x-real-ip', 'via']
 
+const SECRET_IS_KNOWN = 'has only the cluster secret, which a removed peer knows too'
+
 const isLoopback = (address: string): boolean => /^(::ffff:)?127\.|^::1$/.test(address)
 
 /** Only the owner of a socket file can connect to it (listeners.ts), so it needs no check here. */
-function whyNotLocal({ headers, socket }: IncomingMessage): string | undefined {
+function whyNotLocal({ headers, socket }: IncomingMessage): Eventual<string | undefined> {
   const { remoteAddress } = socket
   // A connection that the client has reset has no remote address, like a Unix socket, but its request can still be read.
   if (socket.destroyed || (remoteAddress === undefined && socket.localAddress !== undefined))
     return 'comes from a closed connection'
-  if ('hasClusterSecret' in socket && socket.hasClusterSecret === true) return undefined
+  // Only a connection over libp2p has this (libp2p/stream-socket.ts).
+  const { admitBySecret } = socket as typeof socket & { readonly admitBySecret?: () => Promise<boolean> }
+  if (admitBySecret !== undefined)
+    return admitBySecret().then((isAdmitted) => (isAdmitted ? undefined : SECRET_IS_KNOWN))
   if (remoteAddress !== undefined && !isLoopback(remoteAddress)) return `comes from ${remoteAddress}`
   const header = PROXY_HEADERS.find((name) => name in headers)
   if (header !== undefined) return `has the header ${header} of a reverse proxy`
@@ -45,7 +50,7 @@ function whyNotOwn(owner: Owner): string | undefined {
 
 /** Says where a request comes from, unless that is the peer's own user or root on this machine. */
 export const whyStranger = (req: IncomingMessage): Eventual<string | undefined> =>
-  whyNotLocal(req) ?? andThen(ownerOf(req.socket), whyNotOwn)
+  andThen(whyNotLocal(req), (why) => why ?? andThen(ownerOf(req.socket), whyNotOwn))
 
 /** Returns the error for a request that needs credentials, although the API does not require them from everyone. */
 export function anonymousError(

@@ -17,23 +17,27 @@ const WRITE_MAX = 64 * 1024
  */
 const READ_BUFFER = 17 * 1024 * 1024
 
+/** How often a connection that only the cluster secret has admitted is checked again. */
+const SECRET_CHECK_MS = 1_000
+
 /** Adapts a libp2p stream to a socket for Node's HTTP module, with backpressure in both directions. */
 export class StreamSocket extends Duplex {
   /** The remote peer id, for the access log. */
   readonly remoteAddress: string
-  /** Whether the client has proved that it knows the cluster secret. It then needs no credentials (anonymous.ts). */
-  readonly hasClusterSecret: boolean
+  /** Set if the client has proved that it knows the cluster secret. While that admits it, it needs no credentials. */
+  readonly admitBySecret: (() => Promise<boolean>) | undefined
   readonly #stream: Stream
   readonly #clock: Clock
   #idleLimitMs = 0
   #idleTimer: Timer | undefined
+  #secretTimer: Timer | undefined
   #activeAt = 0
   #isFull = false
   #isResuming = false
 
-  constructor(stream: Stream, remotePeer: string, clock: Clock, hasClusterSecret = false) {
+  constructor(stream: Stream, remotePeer: string, clock: Clock, secretAdmits?: () => Promise<boolean>) {
     super({ allowHalfOpen: true })
-    this.hasClusterSecret = hasClusterSecret
+    this.admitBySecret = secretAdmits && (() => this.#admit(secretAdmits))
     this.#stream = stream
     this.#clock = clock
     this.remoteAddress = remotePeer
@@ -54,6 +58,17 @@ export class StreamSocket extends Duplex {
       if (error !== undefined && !isComplete) this.destroy(error)
     })
     if (stream.readableEnded) this.#ended()
+  }
+
+  /** A connection that is admitted stays open only as long as the secret admits, since a response can be endless. */
+  async #admit(secretAdmits: () => Promise<boolean>): Promise<boolean> {
+    if (!(await secretAdmits())) return false
+    if (this.destroyed) return true
+    this.#secretTimer ??= this.#clock.schedule(SECRET_CHECK_MS, async () => {
+      this.#secretTimer = undefined
+      if (!(await this.#admit(secretAdmits).catch(() => false))) this.destroy()
+    })
+    return true
   }
 
   #ended(): void {
@@ -99,6 +114,7 @@ export class StreamSocket extends Duplex {
   }
 
   override _destroy(err: Error | null, done: (err: Error | null) => void): void {
+    this.#secretTimer?.cancel()
     this.#idleTimer?.cancel()
     const stream = this.#stream
     const abort = () => stream.abort(err ?? new Error('the connection was aborted'))
