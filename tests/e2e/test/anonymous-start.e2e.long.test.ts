@@ -71,7 +71,8 @@ it('a peer that loses its accounts stays closed until its marker is deleted', as
   await using kubo = await FakeKubo.start()
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
-  await peer.configure(WITH_ADMIN)
+  // The user would close the proxy by itself.
+  await peer.configure({ ...WITH_ADMIN, 'cluster.allow_anonymous': true })
   await cluster.startFixed()
   await newAccount(peer, 'acme')
   const restartWithout = async (name: string) => {

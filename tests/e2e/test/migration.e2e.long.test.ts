@@ -14,7 +14,8 @@ import { cidOf } from '../src/pins.ts'
  * has a pin.
  */
 const ARCHIVE = join(import.meta.dirname, 'format-2.tar.gz')
-const USERS = { 'api.restapi.basic_auth_credentials': { root: 'secret' } }
+/** The proxy stays open until there are accounts, so that it shows whether the peer knows of them. */
+const USERS = { 'api.restapi.basic_auth_credentials': { root: 'secret' }, 'cluster.allow_anonymous': true }
 const ROOT = ['--force-http', '--basic-auth', 'root:secret']
 
 async function namesOf(peer: Peer, login: readonly string[], ...filter: readonly string[]): Promise<string[]> {
