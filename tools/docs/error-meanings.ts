@@ -19,6 +19,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   MEMBERSHIP_CHANGE_PENDING: 'another peerset change is in progress',
   LAST_PEER: 'the only peer of a cluster cannot be removed',
   PEER_NEEDED: 'without this peer, some pins would fall below their minimum replication factor',
+  ONLY_COPY: 'without this peer, pins that should have several copies would be left with one',
   LAST_REPLICA: 'the peer to remove is unreachable, and may have the last replica of some pins',
   QUORUM_NEEDED: 'without this peer, the reachable voters would not form a quorum',
   CANCELLED: 'a drain, removal or rebalance was cancelled while a command was waiting for it',

@@ -83,6 +83,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   CONTENT_DAMAGED: EXIT.data,
   PEER_NEEDED: EXIT.refused,
   LAST_REPLICA: EXIT.refused,
+  ONLY_COPY: EXIT.refused,
   QUORUM_NEEDED: EXIT.refused,
   CANCELLED: EXIT.refused,
   FOREIGN_PAGE: EXIT.refused,

@@ -23,6 +23,7 @@ export const ERROR_DATA = {
   LAST_PEER: none,
   PEER_NEEDED: z.object({ peer: z.string(), pins: z.number(), cid: z.string(), why: z.string() }),
   LAST_REPLICA: z.object({ peer: z.string(), pins: z.number(), cids: z.array(z.string()) }),
+  ONLY_COPY: z.object({ peer: z.string(), pins: z.number(), cids: z.array(z.string()) }),
   QUORUM_NEEDED: z.object({
     peer: z.string(),
     voters: z.number(),

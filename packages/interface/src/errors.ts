@@ -89,12 +89,17 @@ export const ERRORS: ErrorTable = {
   PEER_NEEDED: {
     text: ({ peer, pins, cid, why }) =>
       `${peer} is needed: without it, ${pins} ${pins === 1 ? 'pin' : 'pins'} would fall below the minimum replication factor. For example, ${cid}: ${why}`,
-    fix: 'add a peer or lower the replication factor of these pins, or use `--force` to proceed anyway',
+    fix: 'add a peer or lower the replication factor of these pins, or proceed anyway with `peers rm --allow-one-copy` or `peers drain --force`',
   },
   LAST_REPLICA: {
     text: ({ peer, pins, cids }) =>
       `${peer} is unreachable, and may have the last replica of ${pins} ${pins === 1 ? 'pin' : 'pins'}: ${cids.join(', ')}${pins > cids.length ? ' and more' : ''}. To give up that content, run \`ipfs-cluster-ctl peers rm --force ${peer}\`, or send \`POST /peers/${peer}/remove?force=true\``,
     fix: 'start the peer again, so that other peers can copy these pins',
+  },
+  ONLY_COPY: {
+    text: ({ peer, pins, cids }) =>
+      `removing ${peer} would leave only one copy of ${pins} ${pins === 1 ? 'pin' : 'pins'}, such as ${cids[0]}. To accept that, run \`ipfs-cluster-ctl peers rm --allow-one-copy ${peer}\`, or send \`POST /peers/${peer}/remove?allow-one-copy=true\``,
+    fix: 'first add a peer, or let another one keep a copy: start it, give it more space, or undo its drain',
   },
   QUORUM_NEEDED: {
     text: ({ peer, voters, unreachable, isRelay }) => {

@@ -61,6 +61,7 @@ export type { AccountRemoval, FinalizedUpgrade } from './api/operations/accounts
 export type {
   GcProgress,
   JobProgress,
+  Leftover,
   MoveCount,
   MoveProgress,
   Moves,
@@ -71,6 +72,7 @@ export type {
   PeerShare,
   PeersCheck,
   Rebalance,
+  RemovalPlan,
   RepoGc,
   Stall,
   Verdict,

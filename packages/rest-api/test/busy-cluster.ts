@@ -99,7 +99,7 @@ export const requestOf = ({ method, path, body }: Route): RawRequest => ({
     .replace('/names/:name', `/names/site?cid=${CID}`)
     .replace(':name', 'ping')
     .replace(/^\/replication(\/plan)?$/, method === 'POST' || path.endsWith('plan') ? '$&?factors=2-3' : '$&')
-    .replace('/peers/check', `$&?peers=${OTHER}`)
+    .replace(/\/peers\/(check|removal-plan)/, `$&?peers=${OTHER}`)
     .replace('/moves/limit', '/moves/limit?bytes-per-second=1')
     .replace(/^\/sites$/, method === 'GET' ? '$&' : `$&?host=example.org${method === 'POST' ? '&name=site' : ''}`)
     .replace('/sites/grants', '$&?host=example.org&account=acme')
@@ -289,6 +289,14 @@ export const busyCluster = async (): Promise<BusyCluster> => {
     replicaHealth: async () => ({ underReplicated: 3, unavailable: 1 }),
     peerCheck: async () => PEER_CHECK,
     peersCheck: async (peers: readonly string[]) => ({ peers, stop: PEER_CHECK.stop, wipe: PEER_CHECK.wipe }),
+    removalPlan: async (peers: readonly string[]) => ({
+      peers,
+      copied: 1,
+      reduced: 2,
+      onlyCopies: PEER_CHECK.wipe.pins,
+      warnings: ['a pin will have only one copy'],
+      leftovers: [{ what: 'the cluster secret', fix: 'Rotate it.' }],
+    }),
     async peerUndrain() {},
     async peerMaintenance() {},
     peerNames: () => [

@@ -22,7 +22,7 @@ export async function expectRemovalToRefetch(
   const cids = await Promise.all(texts.map((text) => addText(leaving, 'file', text)))
   for (const cid of cids) await pinnedEverywhere(leaving, cid, peers)
   await lose(cids)
-  await staying.ctlOk('peers', 'rm', leaving.id)
+  await staying.ctlOk('peers', 'rm', '--allow-one-copy', leaving.id)
   await leaving.exited()
   // Unlike `cat`, this cannot fetch from a Kubo that has outlived its peer.
   expect(await staying.ctl('verify', '--full')).toMatchObject({ code: 0 })

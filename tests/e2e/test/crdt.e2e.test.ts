@@ -75,7 +75,7 @@ it('crdt peers share pins, keep them through kill -9, and ignore an untrusted pe
 
   await within(SLOW_MS, [late], async () => expect(await late.ctlOk('peers', 'ls')).not.toContain(first.id))
   expect((await late.service(['doctor'])).stdout).toContain('is unreachable (ClusterPeerDown)')
-  await late.ctlOk('peers', 'rm', first.id)
+  await late.ctlOk('peers', 'rm', '--allow-one-copy', first.id)
   await within(SLOW_MS, [late], async () => expect(await late.readPeerstore()).not.toContain(first.id))
   expect((await late.service(['status'])).stdout).toContain('1 of 1 peers up')
 })

@@ -67,7 +67,7 @@ it(
     await cluster.startFixed()
     const cid = await addText(other, 'file', 'text')
     const backup = await backupOf(other)
-    await other.ctlOk('peers', 'rm', peer.id)
+    await other.ctlOk('peers', 'rm', '--allow-one-copy', peer.id)
     expect(await peer.exited(), peer.tail()).toBe(0)
 
     const fifo = join(cluster.folder, 'fifo')

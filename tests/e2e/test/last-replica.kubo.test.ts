@@ -27,11 +27,11 @@ it('with the default replication, `peers rm` of the old machine waits until the 
   fresh.peer.start({ args: ['--bootstrap', old.peer.address] })
   await fresh.peer.ready()
 
-  await expectWaiting(fresh.peer, 'peers', 'rm', old.peer.id)
+  await expectWaiting(fresh.peer, 'peers', 'rm', '--allow-one-copy', old.peer.id)
   expect(await membersOf(fresh.peer)).toContain(old.peer.id)
   expect(await missingIn(fresh.kubo, cids)).toEqual(cids)
 
-  const removal = fresh.peer.startCtl('peers', 'rm', old.peer.id)
+  const removal = fresh.peer.startCtl('peers', 'rm', '--allow-one-copy', old.peer.id)
   fresh.gate.open()
   expect(await removal.ended).toMatchObject({ code: 0 })
   expect(await missingIn(fresh.kubo, cids)).toEqual([])

@@ -83,7 +83,7 @@ it('a move without enough space reports its pins and the reason, and waits; --fo
 
   const forced = await full.peer.ctl('peers', 'rm', '--force', leaving.peer.id)
   expect(forced.code).toBe(0)
-  expect(forced.stderr).toMatch(/^WARNING: 2 pins may lose their last replica/)
+  expect(forced.stderr).toMatch(/^WARNING: 2 pins may lose their last replica/m)
   for (const cid of large) expect(forced.stderr).toContain(cid)
   expect(await membersOf(full.peer)).toEqual([full.peer.id])
 })

@@ -27,7 +27,7 @@ it('an embedded node that catches up by snapshot frees unpinned content, and orp
       expect(collected).toContain(cid)
     })
 
-  await first.ctlOk('peers', 'rm', peer.id)
+  await first.ctlOk('peers', 'rm', '--allow-one-copy', peer.id)
   await peer.exited()
   const snapshots = ({ setup }: Peer) => readdir(join(setup.folder, 'raft', 'snapshots'))
   await unpin(first, unpinned)

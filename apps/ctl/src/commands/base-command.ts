@@ -56,6 +56,7 @@ const EXPLAINED: ReadonlySet<ErrorCode> = new Set([
   'ACCOUNTS_UNSUPPORTED',
   'LAST_REPLICA',
   'NO_MEMBERSHIP',
+  'ONLY_COPY',
   'PEER_NEEDED',
   'PIN_REQUESTED',
   'QUOTA_EXCEEDED',

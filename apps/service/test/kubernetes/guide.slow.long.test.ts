@@ -59,7 +59,7 @@ describe(
       const add = `echo only copy | ipfs-cluster-ctl --force-http add -Q --wait --rmin 1 --rmax 1 --allocations ${second.id} -`
       const cid = await eventually(() => second.exec(add), { intervalMs: 500 })
 
-      await first.exec(documentedExec('Removing peers').replace('cluster-4', 'cluster-1'))
+      await first.exec(documentedExec('Removing peers').replace('cluster-4', '--allow-one-copy cluster-1'))
       expect(await first.exec(`ipfs cat --offline ${cid}`)).toBe('only copy')
       // The kubelet restarts the container until `replicas` is lowered.
       await eventually(() => second.exitCode !== null)

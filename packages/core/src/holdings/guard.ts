@@ -6,6 +6,7 @@ import {
   type PeerId,
   type Pin,
   type PinInfo,
+  PinType,
   TrackerStatus,
 } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
@@ -54,6 +55,8 @@ export interface CoverOptions {
   readonly dropping?: readonly PeerId[]
   /** Lowers the required number of replicas to the number of peers that stay in the cluster, but not below one. */
   readonly isLenient?: boolean
+  /** Requires at least two replicas of a pin that should have several, even if its minimum is lower. */
+  readonly needsTwo?: boolean
   /** Requires one replica, whatever the pin's minimum. */
   readonly needsOne?: boolean
 }
@@ -71,6 +74,11 @@ const rootStatus = (isPinned: boolean) => ({
 const mayBeIntact = (result: ReadResult): boolean => result === 'intact' || result === 'reading'
 
 export const isCovered = ({ held, needed }: Cover): boolean => held >= needed
+
+/** The index of sharded content is pinned everywhere, whatever its owner asked for. The shards have the owner's factors. */
+export const wantsSeveralReplicas = (pin: Pin): boolean =>
+  pin.type !== PinType.clusterDag &&
+  (isEverywhere(pin) || (pin.replicationFactorMax > 0 ? pin.replicationFactorMax : pin.allocations.length) > 1)
 
 /**
  * Enforces the safety invariant: no peer drops a replica, and no reachable peer leaves, until enough other peers have
@@ -118,7 +126,7 @@ export class ReplicaGuard {
   /** Counts a pin's replicas without querying any peer, using what the members have already reported. */
   observed({ pin, replicas }: ObservedPin, options: CoverOptions = {}): Cover {
     const holders = this.#witnesses(pin, options).filter((peer) => replicas.get(peer) === 'pinned')
-    return { held: this.#counted(holders, options).length, needed: this.#needed(pin, options) }
+    return { held: this.separate(holders, options).length, needed: this.#needed(pin, options) }
   }
 
   /**
@@ -180,7 +188,7 @@ export class ReplicaGuard {
       hasFirstReplied ||= reply.peer === witnesses[0]
       if ('value' in reply && reply.value.status === TrackerStatus.pinned) nodes.set(reply.peer, reply.value.ipfsPeerId)
       const listing = witnesses.filter((peer) => nodes.has(peer))
-      holders = this.#counted(listing, options, (peer) => nodes.get(peer) ?? this.#ipfsIdOf(peer))
+      holders = this.separate(listing, options, (peer) => nodes.get(peer) ?? this.#ipfsIdOf(peer))
       // Stop early: the remaining peers may be down, and would delay the result.
       if (hasFirstReplied && holders.length >= needed) break
     }
@@ -193,7 +201,8 @@ export class ReplicaGuard {
     return (peer === self ? identity.current.ipfsId : undefined) ?? reports.latest.get(peer)?.ipfsId
   }
 
-  #counted(holders: readonly PeerId[], { without, dropping = [] }: CoverOptions, nodeOf = this.#ipfsIdOf) {
+  /** One of the `holders` for each IPFS node, except for the nodes of the peers whose replicas go. */
+  separate(holders: readonly PeerId[], { without, dropping = [] }: CoverOptions, nodeOf = this.#ipfsIdOf): PeerId[] {
     const gone = without === undefined ? dropping : [without, ...dropping]
     return distinctReplicas([...gone, ...holders], nodeOf).filter((peer) => !gone.includes(peer))
   }
@@ -204,8 +213,10 @@ export class ReplicaGuard {
     )
   }
 
-  #needed({ replicationFactorMin: min }: Pin, { without, isLenient = false, needsOne }: CoverOptions): number {
+  #needed(pin: Pin, { without, isLenient = false, needsOne, needsTwo }: CoverOptions): number {
     if (needsOne) return 1
-    return Math.max(1, isLenient ? Math.min(min, this.staying(without).length) : min)
+    const { replicationFactorMin: min } = pin
+    const floor = needsTwo && wantsSeveralReplicas(pin) ? 2 : 1
+    return Math.max(floor, isLenient ? Math.min(min, this.staying(without).length) : min)
   }
 }

@@ -18,7 +18,7 @@ import type { Capacity, ControlledTracker, History, PinNeeds } from '@cluster/re
 import type { Workers } from '@cluster/runtime'
 import type { Holdings } from '../holdings/service.ts'
 import type { UpDeps } from '../holdings/up.ts'
-import type { AdminStates, Admissions, Connectivity, PeerService } from '../membership/peers/index.ts'
+import type { AdminStates, Admissions, Connectivity, HostInfo, PeerService } from '../membership/peers/index.ts'
 import type { InFlight } from './allocator/in-flight.ts'
 import type { Versions } from './versions.ts'
 
@@ -62,6 +62,7 @@ export interface PlacementDeps extends MoveDeps {
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters' | 'isTrusted' | 'remove' | 'removalRefusal'>
   readonly peers: Pick<PeerService, 'indirectLinks'>
   readonly admissions: Pick<Admissions, 'recordRemoval' | 'recordOwnLeave'>
+  readonly host: Pick<HostInfo, 'config'>
   readonly addresses: Pick<PeerAddresses, 'forget'>
   readonly remote: MoveDeps['remote'] & Pick<RemotePeers, 'sealBatch'>
   readonly tracker: Pick<ControlledTracker, 'pause'>

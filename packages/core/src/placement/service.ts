@@ -9,6 +9,7 @@ import type {
   PeersCheck,
   Pin,
   Rebalance,
+  RemovalPlan,
 } from '@cluster/interface'
 import { assertWritable, logPeerRequest } from '@cluster/peer-kit'
 import { poolOf } from '../holdings/domains.ts'
@@ -32,6 +33,7 @@ import { retire } from './moves/dead-peer.ts'
 import { type DrainOptions, drainPeer } from './moves/drain.ts'
 import { type RebalanceOptions, rebalance } from './moves/rebalance.ts'
 import { leaveOrStay, removePeer } from './moves/removal.ts'
+import { planRemoval } from './moves/removal-plan.ts'
 import { checkPeers } from './peer-check.ts'
 import { Reconciler } from './reconciler/reconciler.ts'
 import { Sizer } from './reconciler/sizer.ts'
@@ -147,10 +149,14 @@ export class Placement {
     yield* this.#withKeptForUndo(peer, drainPeer(this.#deps, peer, options), options)
   }
 
+  removalPlan(peers: readonly PeerId[], options?: AbortOptions): Promise<RemovalPlan> {
+    return planRemoval(this.#deps, peers, options)
+  }
+
   /** Removes a peer, and yields progress updates. Without a membership, retires an absent one. */
   async *peerRemoval(
     peer: PeerId,
-    options: { isForced?: boolean } & ChangeOptions = {},
+    options: { isForced?: boolean; allowsOneCopy?: boolean } & ChangeOptions = {},
   ): AsyncIterable<readonly PeerRemoval[]> {
     assertWritable(this.#deps)
     logPeerRequest(this.#deps, 'remove', peer, options)
@@ -186,7 +192,7 @@ export class Placement {
   /** Removes a peer on behalf of another member. Unlike `peerRemove`, this is allowed in follower mode. */
   async removeFor(peer: PeerId, options: ChangeOptions): Promise<void> {
     logPeerRequest(this.#deps, 'remove', peer, options)
-    for await (const _ of removePeer(this.#deps, this.reconciler, peer, { ...options, isLenient: true }));
+    for await (const _ of removePeer(this.#deps, this.reconciler, peer, { ...options, ignoresMinimum: true }));
   }
 
   /** Leaves the cluster once other peers hold this peer's pins. If the signal aborts first, the peer stays a member. */

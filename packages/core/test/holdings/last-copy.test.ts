@@ -1,11 +1,25 @@
 import { pinOf } from '@cluster/interface'
 import { describe, expect, it, vi } from 'vitest'
 import { cidOf } from '../../../replica/test/support/cids.ts'
-import { a, drain, first, MINUTE, pin, removal, second, serve, slowReads, start, third, world } from './support.ts'
+import {
+  a,
+  drain,
+  first,
+  MINUTE,
+  pin,
+  removal,
+  removalToOneCopy,
+  second,
+  serve,
+  slowReads,
+  start,
+  third,
+  world,
+} from './support.ts'
 
 describe('a replica that is listed, but whose blocks are lost,', () => {
   it.each([
-    ['a removal', () => removal(second)],
+    ['a removal', () => removalToOneCopy(second)],
     ['a drain', () => drain(second)],
   ])('is refetched before %s ends', async (_, depart) => {
     await start(2)
@@ -35,7 +49,7 @@ describe('a replica that is listed, but whose blocks are lost,', () => {
     await start(2)
     await pin(a)
     world.first.ipfs.lost.add(a)
-    const removing = removal(second)
+    const removing = removalToOneCopy(second)
     await world.clock.advance(MINUTE)
     expect(world.members).toContain(second)
     expect(await world.run(world.first.cluster.replicaHealth())).toMatchObject({ underReplicated: 1, unavailable: 0 })

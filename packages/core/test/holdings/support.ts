@@ -43,3 +43,5 @@ export function slowReads({ ipfs }: Peer, ms: number): CidText[] {
 export const drain = (peer: PeerId) => Array.fromAsync(world.first.cluster.peerDrain(peer))
 export const removal = (peer: PeerId, isForced = false) =>
   Array.fromAsync(world.first.cluster.peerRemoval(peer, { isForced }))
+export const removalToOneCopy = (peer: PeerId) =>
+  Array.fromAsync(world.first.cluster.peerRemoval(peer, { allowsOneCopy: true }))

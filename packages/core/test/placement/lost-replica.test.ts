@@ -132,5 +132,6 @@ it('a dead peer is not removed if the only other replica is on a draining peer t
   world.crash(2)
   await world.clock.advance(35_000)
   world.peer(1).ipfs.corrupt.add(cid)
-  await expect(world.run(world.first.cluster.peerRemove(C))).rejects.toMatchObject({ code: 'LAST_REPLICA' })
+  const removal = Array.fromAsync(world.first.cluster.peerRemoval(C, { allowsOneCopy: true }))
+  await expect(world.run(removal)).rejects.toMatchObject({ code: 'LAST_REPLICA' })
 })

@@ -6,7 +6,7 @@ type Update = JobProgress & { pending?: number; left?: number }
 
 const JOBS = {
   drain: () => world.first.cluster.peerDrain(second),
-  removal: () => world.first.cluster.peerRemoval(second),
+  removal: () => world.first.cluster.peerRemoval(second, { allowsOneCopy: true }),
   rebalance: () => world.first.cluster.rebalance(),
 }
 

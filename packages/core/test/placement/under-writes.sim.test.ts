@@ -95,14 +95,15 @@ describe.each<[string, boolean, () => Promise<unknown>]>([
     expect(await secondsOf(command, 10)).toBeLessThan(17)
   })
 
-  it('reads each pin once, and asks one peer about it', async () => {
+  it('reads each pin once, and asks no more peers about it than must have it', async () => {
     await start(40)
     slowDown({ readMs: 200 })
     const [reads, questions] = [vi.spyOn(world.first.ipfs, 'readBack'), vi.spyOn(world.peer(1).local, 'status')]
     await secondsOf(command, 4)
     const old = cidOf('old 0')
     expect.soft(reads.mock.calls.filter(([{ cid }]) => cid === old).map(([, how]) => how?.isWhole)).toEqual([true])
-    expect(questions.mock.calls.filter(([cid]) => cid === old)).toEqual([])
+    // A removal needs a second copy, and a drain only one.
+    expect(questions.mock.calls.filter(([cid]) => cid === old)).toHaveLength(command === remove ? 1 : 0)
   })
 
   it.each(['stuck', 'lost'] as const)('waits for a new pin that is %s on the other peers', async (fault) => {

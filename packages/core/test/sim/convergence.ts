@@ -72,6 +72,8 @@ function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Gene
    * after losing its allocation, and may postpone leaving the cluster because of the pin.
    */
   const blocked = new Set<string>()
+  /** No peer leaves while a pin that should have several copies fits on only one of the others. */
+  let lacksSecondCopy = false
 
   for (const { api, name } of running) if (api === undefined) yield `${name} is not ready`
   for (const { dag } of oracle.pinned) if (!byCid.has(dag.cid)) yield `${dag.cid} has vanished from the pinset`
@@ -87,6 +89,7 @@ function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Gene
     const possible = hasSource ? active.filter((host) => holds(host) || hasRoom(host)).length : 0
     const min = isEverywhere(pin) ? Math.max(1, possible) : pin.replicationFactorMin
     const state = stateOf(pin)
+    lacksSecondCopy ||= pin.replicationFactorMax !== 1 && holders.length === 1 && possible < 2
     if (holders.length < min) {
       blocked.add(pin.cid)
       if (possible >= min)
@@ -107,7 +110,7 @@ function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Gene
     for (const cid of held.keys()) if (!byCid.has(cid)) yield `${host.name} keeps ${cid}, which was unpinned`
     // A peer that has lost a replica cannot tell whether blocks are left below the missing root.
     const mayHold = (cid: string) => held.has(cid) || blocks.has(cid) || lostAt.has(cid)
-    if (noteOf(host)?.isLeaving && ![...blocked].some(mayHold)) yield `${host.name} does not leave`
+    if (noteOf(host)?.isLeaving && !lacksSecondCopy && ![...blocked].some(mayHold)) yield `${host.name} does not leave`
   }
 }
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { AbortOptions, MultiaddrText, PeerId } from '@cluster/interface'
+import type { AbortOptions, ConfigValue, MultiaddrText, PeerId } from '@cluster/interface'
 import { ClusterError } from '@cluster/interface'
 import { peerFromBytes } from '@cluster/interface/forms'
 import type { PeerHealthFacts } from '@cluster/interface/health'
@@ -97,6 +97,8 @@ export interface Peer {
 
 /** Cluster peers in one process, started with `createPeer`. Only consensus, the network and IPFS are fakes. */
 export class World extends MemoryConsensus {
+  /** The settings that every peer's host shows. */
+  config: readonly ConfigValue[] = []
   /** What a peer's host says about relays. */
   relayingOf = (_peer: PeerId): { relayed: readonly PeerId[]; unconfirmed?: readonly PeerId[]; isRelay: boolean } => ({
     relayed: [],
@@ -223,6 +225,7 @@ export class World extends MemoryConsensus {
       host: {
         addresses: () => [`/ip4/10.0.0.1/tcp/9096/p2p/${id}`],
         bandwidth: () => new Map(),
+        config: () => this.config,
         relaying: () => this.relayingOf(id),
       },
       isConnected: (peer) => this.isLinked(id, peer),

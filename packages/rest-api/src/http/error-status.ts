@@ -20,6 +20,7 @@ export const STATUS: Readonly<Record<ErrorCode, number>> = {
   LAST_PEER: 500,
   PEER_NEEDED: 409,
   LAST_REPLICA: 409,
+  ONLY_COPY: 409,
   QUORUM_NEEDED: 409,
   CANCELLED: 409,
   STARTING: 503,

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
-import type { PeerId, PeerRemoval } from '@cluster/interface'
-import type { RestClient } from '@cluster/rest-api/client'
+import type { Leftover, PeerId, PeerRemoval, RemovalPlan } from '@cluster/interface'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
 import { jobLine, jobNotices } from '../../format/moves.ts'
@@ -15,8 +15,14 @@ export class PeersRm extends BaseCommand {
   static override description = `
 This command marks a peer as leaving. The peer gets no new pins, is removed as soon as
 other peers hold its pins and have read them, and then shuts down. Until then, "peers
-drain --undo" cancels the removal. The removal is rejected if too few peers would remain
-for its pins.
+drain --undo" cancels the removal.
+
+The removal is rejected if too few peers would remain for the minimum of a pin, or if a pin
+that should have several copies would be left with one. --allow-one-copy accepts both, and
+still waits until the remaining copies were read. Several peers are judged together.
+
+The command first warns if the cluster will not survive the failure of a peer afterwards.
+In the end, it lists what the removed machine still has, and how to revoke that.
 
 An unreachable peer is removed as soon as one other replica of each of its pins has been
 read. If it may have the last replica of a pin, the command fails and names the pins;
@@ -38,6 +44,7 @@ ${WATCH_HELP}`
   static override argsUsage = '<peer> [peer 2]...'
   static override args = { peer: Args.string() }
   static override flags = {
+    'allow-one-copy': Flags.boolean({ description: 'accept that pins are left with fewer copies, or with only one' }),
     force: Flags.boolean({ description: 'remove the peer immediately, even if pins lose their last replica' }),
   }
 
@@ -45,9 +52,47 @@ ${WATCH_HELP}`
     const { argv, flags } = await this.parse(PeersRm)
     const { client } = await this.session(flags)
     const peers = await peersArgument(client, argv, { isRemoval: true })
-    await this.forEach(peers, (peer) => remove(client, peer, flags.force))
+    const consent = { isForced: flags.force, allowsOneCopy: flags['allow-one-copy'] }
+    const plan = await planOf(client, peers)
+    if (plan !== undefined) announce(plan, consent)
+    let removed = 0
+    try {
+      await this.forEach(peers, async (peer) => {
+        if (await remove(client, peer, consent)) removed++
+      })
+    } finally {
+      if (removed > 0 && plan?.leftovers.length) process.stderr.write(leftoversText(plan.leftovers, removed))
+    }
   }
 }
+
+interface Consent {
+  readonly isForced: boolean
+  readonly allowsOneCopy: boolean
+}
+
+/** Ask for it before the removal, since the contacted peer may be the one that goes. */
+async function planOf(client: RestClient, peers: readonly PeerId[]): Promise<RemovalPlan | undefined> {
+  try {
+    return escapeStrings(await client.removalPlan(peers))
+  } catch (err) {
+    // Go peers and those of release 2.0.0 have no plan.
+    if (isUnknownRoute(err)) return undefined
+    throw err
+  }
+}
+
+function announce({ peers, onlyCopies, warnings }: RemovalPlan, { isForced, allowsOneCopy }: Consent): void {
+  // The peer would refuse only the last of several removals, when the others have already cost their copies.
+  if (peers.length > 1 && onlyCopies.count > 0 && !isForced && !allowsOneCopy) {
+    const why = `removing these ${peers.length} peers would leave at most one copy of ${countOf(onlyCopies.count, 'pin')}, so none was removed. To accept that, add --allow-one-copy`
+    throw new RestError(409, why, 'ONLY_COPY')
+  }
+  for (const warning of warnings) process.stderr.write(`warning: after this removal, ${warning}\n`)
+}
+
+const leftoversText = (leftovers: readonly Leftover[], machines: number): string =>
+  `${machines === 1 ? 'The' : 'Each'} removed machine still has:\n${leftovers.map(({ what, fix }) => `  - ${what}. ${fix}\n`).join('')}`
 
 const FORCE_ADVICE =
   'to remove the peer anyway, run the command again with --force. The pins that cannot move will then lose their replica on that peer'
@@ -65,15 +110,18 @@ const VIEW: ProgressView<PeerRemoval> = {
   isFinal: ({ isRemoved }) => isRemoved,
 }
 
-async function remove(client: RestClient, peer: PeerId, isForced: boolean): Promise<void> {
+/** Returns false if the peer was not a member. */
+async function remove(client: RestClient, peer: PeerId, consent: Consent): Promise<boolean> {
   try {
-    const last = await watch(client.peerRemoval(peer, { isForced }), VIEW)
+    const last = await watch(client.peerRemoval(peer, consent), VIEW)
     if (last.wasMember === false) warnNotMember(peer)
     if (last.moved + last.short > 0) process.stderr.write(`${summaryText(escapeStrings(last))}\n`)
+    return last.wasMember !== false
   } catch (err) {
     if (!isUnknownRoute(err)) throw err
     // Go peers cannot stream the progress of a removal, so fall back to the plain request.
     await client.peerRemove(peer)
+    return true
   }
 }
 

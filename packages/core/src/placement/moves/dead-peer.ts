@@ -5,6 +5,7 @@ import { NEVER_EXPIRES } from '../../membership/peers/index.ts'
 import type { PlacementDeps } from '../deps.ts'
 import { assessDeparture } from '../reconciler/departure.ts'
 import { assertNoLastReplica, readAnyRemaining } from '../reconciler/departure-check.ts'
+import { assertNoOnlyCopy } from '../reconciler/only-copy.ts'
 import { PendingCopies } from '../reconciler/pending-copies.ts'
 import { shortageOf } from './departure-count.ts'
 import { watchJob } from './job.ts'
@@ -38,14 +39,19 @@ export async function* readOtherReplicas(
   }
 }
 
+interface RetireOptions extends AbortOptions {
+  readonly isForced?: boolean
+  readonly allowsOneCopy?: boolean
+}
+
 /**
  * Without a membership: tells all peers that an absent trusted peer is gone for good. They stop dialing it and waiting
- * for it, and move its pins. Throws NO_MEMBERSHIP if it is online, LAST_REPLICA, NOT_SYNCED.
+ * for it, and move its pins. Throws NO_MEMBERSHIP if it is online, LAST_REPLICA, ONLY_COPY, NOT_SYNCED.
  */
 export async function* retire(
   deps: PlacementDeps,
   peer: PeerId,
-  { isForced = false, ...options }: { readonly isForced?: boolean } & AbortOptions,
+  { isForced = false, allowsOneCopy = false, ...options }: RetireOptions,
 ): AsyncIterable<readonly PeerRemoval[]> {
   const { policy, adminStates, peerSet } = deps
   const assertOffline = () => {
@@ -53,8 +59,9 @@ export async function* retire(
   }
   const assess = async () => {
     using survey = await deps.holdings.survey({ ...options, offlinePeer: peer })
-    const departure = await assessDeparture(deps, survey, peer, options)
+    const departure = await assessDeparture(deps, survey, peer, { ...options, readsAll: true })
     if (!isForced) await assertNoLastReplica(deps, peer, departure, options)
+    if (!isForced && !allowsOneCopy) assertNoOnlyCopy(peer, departure)
     return departure
   }
   assertOffline()

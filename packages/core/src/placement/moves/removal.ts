@@ -4,8 +4,9 @@ import { NEVER_EXPIRES } from '../../membership/peers/index.ts'
 import type { PlacementDeps } from '../deps.ts'
 import { assessDeparture, type Departure, type DepartureOptions } from '../reconciler/departure.ts'
 import { assertNoLastReplica } from '../reconciler/departure-check.ts'
-import { expel } from '../reconciler/leave.ts'
+import { expel, handoverOf } from '../reconciler/leave.ts'
 import { outageOf, probeOtherVoters, removalRefusal } from '../reconciler/obstacles.ts'
+import { assertNoOnlyCopy, ONE_COPY_FIX } from '../reconciler/only-copy.ts'
 import type { Reconciler } from '../reconciler/reconciler.ts'
 import { polls } from '../watch.ts'
 import { NOTHING_MOVED, readOtherReplicas } from './dead-peer.ts'
@@ -15,6 +16,10 @@ import { watchJob } from './job.ts'
 /** A forced removal waits at most this long for reallocations, which may be limited. The reconciler continues afterwards. */
 const FORCED_WAIT_MS = 10_000
 const QUORUM_FIX = 'The removal continues by itself once the other voters can form a quorum.'
+const ONLY_COPY: Stall = {
+  cause: 'only one of the other peers could keep some of the pins',
+  fix: `Add a peer, or let another one take the pins: start it, give it more space, or undo its drain. ${ONE_COPY_FIX}`,
+}
 /**
  * The admin states that a removal sets on the departing peer. `evict` stays set after the removal, so that pins still
  * allocated to that peer are reallocated even with `disable_repinning`.
@@ -28,9 +33,18 @@ interface RemovalOptions extends AbortOptions {
    * Allows the removal even if fewer peers remain than a pin's minimum replication factor, as Go does. All remaining
    * peers must then hold that pin.
    */
-  readonly isLenient?: boolean
+  readonly ignoresMinimum?: boolean
+  /** Like `ignoresMinimum`, but even if pins are left with a single copy. That copy is still confirmed and read. */
+  readonly allowsOneCopy?: boolean
   /** This peer leaves of its own accord, and so may return. */
   readonly isVoluntary?: boolean
+}
+
+interface Removal extends RemovalOptions {
+  /** Whether the peer was leaving already. */
+  readonly hasBegun: boolean
+  /** Whether the removal is refused if it would leave a pin with a single copy. */
+  readonly keepsTwo: boolean
 }
 
 interface Assessment extends Departure {
@@ -42,7 +56,7 @@ interface Assessment extends Departure {
 /**
  * Marks a peer as leaving, and yields progress updates until it is removed. An unreachable peer is removed without
  * waiting for new replicas, unless it is leaving already. As in Go, removing a non-member succeeds. Throws LAST_PEER,
- * LAST_REPLICA, PEER_NEEDED, QUORUM_NEEDED, CANCELLED, NO_MEMBERSHIP.
+ * LAST_REPLICA, ONLY_COPY, PEER_NEEDED, QUORUM_NEEDED, CANCELLED, NO_MEMBERSHIP.
  */
 export async function* removePeer(
   deps: PlacementDeps,
@@ -51,7 +65,7 @@ export async function* removePeer(
   options: RemovalOptions,
 ): AsyncIterable<readonly PeerRemoval[]> {
   const { adminStates, policy } = deps
-  const { isForced = false, isLenient = false } = options
+  const { isForced = false, allowsOneCopy = false, ignoresMinimum = allowsOneCopy } = options
   assertRemovable(deps, peer)
   await policy.catchUp(options)
   if (!isMember(deps, peer)) {
@@ -64,11 +78,15 @@ export async function* removePeer(
   }
   // A removal that has begun does not fail on the checks below: it waits until they pass.
   const hasBegun = !isForced && adminStates.has('leave', peer)
+  const keepsTwo = !hasBegun && !isForced && !allowsOneCopy
+  const checked = { ...options, hasBegun, keepsTwo }
   let first = await assess(deps, peer, { ...options, readsAll: true })
   if (!hasBegun && first.refusal !== undefined) throw first.refusal
-  if (!isForced && !first.isReachable) first = yield* checkUnreachable(deps, peer, first, { ...options, hasBegun })
+  if (!isForced && !first.isReachable) first = yield* checkUnreachable(deps, peer, first, checked)
+  if (keepsTwo) assertNoOnlyCopy(peer, first)
   const isAbrupt = isForced || (!hasBegun && !first.isReachable)
-  if (!hasBegun && !isAbrupt && !isLenient) assertNotNeeded(peer, first)
+  if (!hasBegun && !isAbrupt && !ignoresMinimum) assertNotNeeded(peer, first)
+  const isLenient = needsLeniency(deps, peer, first, options)
 
   const withdraw = withdrawalOf(deps, peer)
   const counter = new DepartureCounter(deps, peer, first)
@@ -78,15 +96,15 @@ export async function* removePeer(
     await recordDeparture(deps, peer, options)
     for (const what of LEAVE_STATES) await adminStates.set(what, peer, NEVER_EXPIRES, { isLenient })
     const steps: AsyncIterable<PeerRemoval> = isAbrupt
-      ? abruptly(deps, peer, counter, first, options)
-      : gracefully(deps, peer, counter, options)
+      ? abruptly(deps, peer, counter, first, checked)
+      : gracefully(deps, peer, counter, checked)
     for await (const update of peer === deps.self ? until(left, steps) : steps) {
       if (update.lastReplicas) warning = { lastReplicas: update.lastReplicas }
       yield [update]
     }
   } catch (err) {
     // Otherwise the peer would be removed later, as soon as the obstacle is gone, although the caller got an error.
-    if (isOneOf(err, ['QUORUM_NEEDED', 'LAST_REPLICA'])) await withdraw()
+    if (isOneOf(err, ['QUORUM_NEEDED', 'LAST_REPLICA', 'ONLY_COPY'])) await withdraw()
     throw err
   }
   const moved = Math.max(0, counter.total - first.short.count)
@@ -102,6 +120,15 @@ async function recordDeparture(deps: PlacementDeps, peer: PeerId, options: Remov
 
 const isMember = ({ peerSet }: PlacementDeps, peer: PeerId): boolean => peerSet.storagePeers().includes(peer)
 
+/**
+ * A lenient handover waits for no second copy, so `ignoresMinimum` gets one only if a pin cannot keep its minimum. A command
+ * that resumes watching must not take back what an earlier one has allowed.
+ */
+function needsLeniency(deps: PlacementDeps, peer: PeerId, { short }: Departure, options: RemovalOptions): boolean {
+  const { isForced, allowsOneCopy, ignoresMinimum } = options
+  return isForced || allowsOneCopy || (ignoresMinimum && short.count > 0) || handoverOf(deps, peer).isLenient
+}
+
 function assertRemovable(deps: PlacementDeps, peer: PeerId): void {
   if (!deps.policy.changesMembers) throw new ClusterError('NO_MEMBERSHIP', {})
   if (deps.peerSet.storagePeers().length === 1 && isMember(deps, peer)) throw new ClusterError('LAST_PEER', {})
@@ -115,12 +142,12 @@ function withdrawalOf({ adminStates }: PlacementDeps, peer: PeerId): () => Promi
   }
 }
 
-/** Throws if only a link to the peer is broken, or if it may have a last replica. Returns the latest assessment. */
+/** Throws if only a link to the peer is broken, or if the cluster needs its replicas. Returns the latest assessment. */
 async function* checkUnreachable(
   deps: PlacementDeps,
   peer: PeerId,
   first: Assessment,
-  { hasBegun, ...options }: RemovalOptions & { readonly hasBegun: boolean },
+  { hasBegun, keepsTwo, ...options }: Removal,
 ): AsyncGenerator<readonly PeerRemoval[], Assessment> {
   // Wait until a second peer agrees that the peer is down, or its ping expires.
   let hasWaited = false
@@ -136,6 +163,8 @@ async function* checkUnreachable(
   const isBack = async (isOutdated: boolean) => {
     if (isOutdated) seen = await assess(deps, peer, { ...options, readsAll: true })
     if (!seen.isReachable) await assertNoLastReplica(deps, peer, seen, options)
+    // Reading the other replicas can take hours, so refuse before that.
+    if (keepsTwo) assertNoOnlyCopy(peer, seen)
     return seen.isReachable
   }
   if (!(await isBack(hasWaited)) && !hasBegun) yield* readOtherReplicas(deps, peer, isBack, options)
@@ -143,11 +172,20 @@ async function* checkUnreachable(
 }
 
 /** Waits until the reconciler has removed the peer, which it does once other peers hold its pins. */
-async function* gracefully(deps: PlacementDeps, peer: PeerId, counter: DepartureCounter, options: RemovalOptions) {
+async function* gracefully(deps: PlacementDeps, peer: PeerId, counter: DepartureCounter, options: Removal) {
+  if (options.keepsTwo) {
+    // `assess` exchanges admin records with the other members. So of two removals that have passed their first checks at
+    // the same time, at least one now learns about the other.
+    const seen = await assess(deps, peer, { ...options, readsAll: true })
+    if (isMember(deps, peer)) assertNoOnlyCopy(peer, seen)
+  }
   const job = { ...options, name: `the removal of ${peer}`, isCancelled: () => isUndone(deps, 'leave', peer) }
   for await (const { progressOf } of watchJob(deps, job)) {
     if (isMember(deps, peer)) {
-      const seen = await assess(deps, peer, options)
+      const handover = handoverOf(deps, peer)
+      // If only one peer stays, even pins that all peers hold keep the removal waiting.
+      const readsAll = handover.needsTwo && deps.holdings.guard.staying(peer).length < 2
+      const seen = await assess(deps, peer, { ...options, ...handover, readsAll })
       const update = counter.updateOf(seen, progressOf, deps.holdings.departureReads.left(peer))
       // The ctl of release 1.3.0 does not know `stall`.
       yield { ...update, isRemoved: false, ...(update.stall && { waitingFor: update.stall.cause }) }
@@ -166,7 +204,7 @@ async function* abruptly(
   peer: PeerId,
   counter: DepartureCounter,
   first: Assessment,
-  options: RemovalOptions,
+  options: Removal,
 ) {
   const isRemoved = !first.isReachable
   let { lastReplicas } = first
@@ -176,6 +214,7 @@ async function* abruptly(
     await deps.policy.catchUp(options)
     const seen = await assess(deps, peer, { ...options, readsAll: true })
     if (!options.isForced) await assertNoLastReplica(deps, peer, seen, options)
+    if (options.keepsTwo) assertNoOnlyCopy(peer, seen)
     lastReplicas = seen.lastReplicas
     yield { ...counter.updateOf(seen), isRemoved: false, lastReplicas }
     await expel(deps, peer, options)
@@ -213,7 +252,8 @@ async function assess(deps: PlacementDeps, peer: PeerId, options: DepartureOptio
   const indirect = options.readsAll ? await probeOtherVoters(deps, survey, [peer], options) : []
   const refusal = removalRefusal(deps, survey, peer, indirect)
   const noQuorum = refusal && { cause: refusal.message, fix: QUORUM_FIX }
-  const obstacle = noQuorum ?? leaverFault(deps, reports, peer) ?? departure.obstacle
+  const onlyCopy = options.needsTwo && departure.onlyCopies.count > 0 ? ONLY_COPY : undefined
+  const obstacle = noQuorum ?? leaverFault(deps, reports, peer) ?? departure.obstacle ?? onlyCopy
   return { ...departure, obstacle, refusal, isReachable: reports.get(peer)?.isReachable === true }
 }
 
@@ -226,12 +266,19 @@ function leaverFault({ connectivity }: PlacementDeps, reports: Survey['reports']
   return { cause: `${peer} cannot reach ${other}, whose replicas it may have to confirm`, fix: 'Repair that link.' }
 }
 
-/** Implements `leave_on_shutdown`. If this peer cannot leave in time, it stays a member. */
+/**
+ * Implements `leave_on_shutdown`. If this peer cannot leave in time, it stays a member. It may leave a single copy behind,
+ * since it stops either way, and as a member it would also take the quorum from the last peer.
+ */
 export async function leaveOrStay(deps: PlacementDeps, reconciler: Reconciler, options: AbortOptions): Promise<void> {
   const withdraw = withdrawalOf(deps, deps.self)
   let last: PeerRemoval | undefined
   try {
-    for await ([last] of removePeer(deps, reconciler, deps.self, { ...options, isLenient: true, isVoluntary: true }));
+    for await ([last] of removePeer(deps, reconciler, deps.self, {
+      ...options,
+      allowsOneCopy: true,
+      isVoluntary: true,
+    }));
   } catch (err) {
     await withdraw()
     if (last === undefined || !options.signal?.aborted) throw err

@@ -13,6 +13,7 @@ import type { Survey } from '../../holdings/survey.ts'
 import type { MoveDeps } from '../deps.ts'
 import { PinTally } from './blocked-pins.ts'
 import { allOf, obstacleOf } from './obstacles.ts'
+import { ONE_COPY_FIX, OnlyCopies } from './only-copy.ts'
 import { fetchersOf, PendingCopies } from './pending-copies.ts'
 import type { Plan } from './plan.ts'
 import { Planner } from './planner.ts'
@@ -26,6 +27,8 @@ const NO_PEER_FIX =
 
 export interface DepartureOptions extends AbortOptions {
   readonly isLenient?: boolean
+  /** See `CoverOptions`. */
+  readonly needsTwo?: boolean
   /** Do not wait for a pin if there are too few other peers to take over its replicas. */
   readonly skipsShort?: boolean
   /**
@@ -63,13 +66,15 @@ export interface Departure {
    * Pins whose last replica may be on the departing peer: no peer that stays in the cluster has confirmed a replica.
    */
   readonly lastReplicas: BlockedPins
+  /** Pins that should have several replicas, but that at most one of the other peers could keep. */
+  readonly onlyCopies: BlockedPins
 }
 
 export async function assessDeparture(
   deps: MoveDeps,
   survey: Survey,
   peer: PeerId,
-  { readsAll = false, skipsShort = false, isLenient = false, ...options }: DepartureOptions,
+  { readsAll = false, skipsShort = false, isLenient = false, needsTwo = false, ...options }: DepartureOptions,
 ): Promise<Departure> {
   const { holdings, adminStates } = deps
   const { guard } = holdings
@@ -80,6 +85,7 @@ export async function assessDeparture(
   const [short, uncovered, stuck, last] = [new PinTally(), new PinTally(), new PinTally(), new PinTally()]
   const waiting: CidText[] = []
   const copies = new PendingCopies(deps)
+  const only = new OnlyCopies(deps, survey, [peer])
   let obstacle: Stall | undefined
 
   const countMove = (observed: ObservedPin, { move, shortage }: Plan, isAwaited: boolean) => {
@@ -96,10 +102,12 @@ export async function assessDeparture(
     const isListed = pin.allocations.includes(peer)
     const holds = isOnDisk(guard, observed, peer)
     if (isEverywhere(pin)) counts.everywhere++
+    only.examine(observed, holds)
     if (!isListed && !holds) return
-    const cover = guard.observed(observed, { without: peer, isLenient })
-    const isShort = others < cover.needed && (isListed || !isCovered(cover))
-    if (isShort) short.add(pin, `not enough peers: it needs ${cover.needed}, and ${others} would be left`)
+    const minimum = guard.observed(observed, { without: peer, isLenient })
+    const cover = needsTwo ? guard.observed(observed, { without: peer, needsTwo }) : minimum
+    const isShort = others < minimum.needed && (isListed || !isCovered(minimum))
+    if (isShort) short.add(pin, `not enough peers: it needs ${minimum.needed}, and ${others} would be left`)
     const whyLast = holds ? whyLastReplica(deps, observed, [peer]) : undefined
     if (whyLast !== undefined) last.add(pin, whyLast)
     const plan = planner.draft(observed)
@@ -110,7 +118,7 @@ export async function assessDeparture(
     if (waiting.length < EXAMINED_MAX) waiting.push(pin.cid)
     const found = obstaclesOf(deps, survey, observed, { peer, plan, needed: cover.needed })
     if (found !== undefined) stuck.add(pin, found.cause)
-    obstacle ??= found
+    obstacle ??= withOneCopyFix(found, minimum)
   }
   // With `readsAll`, the result decides whether the departing peer may be removed, so that peer is asked about every
   // pin that it might store. Without `readsAll`, the result only shows progress, so a few pins are enough.
@@ -129,8 +137,13 @@ export async function assessDeparture(
     waiting,
     stuck: stuck.result,
     lastReplicas: last.result,
+    onlyCopies: only.result,
   }
 }
+
+/** A pin that has its `minimum` waits only for a second copy, which the operator can waive. */
+const withOneCopyFix = (obstacle: Stall | undefined, minimum: Cover): Stall | undefined =>
+  obstacle && isCovered(minimum) ? { ...obstacle, fix: `${obstacle.fix} ${ONE_COPY_FIX}` } : obstacle
 
 export const whyUncovered = ({ held, needed }: Cover): string =>
   `other peers have confirmed ${held} of ${needed} replicas`

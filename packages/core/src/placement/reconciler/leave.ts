@@ -14,6 +14,12 @@ export async function expel(deps: PlacementDeps, peer: PeerId, options: AbortOpt
   await addresses.forget(peer).catch((err: unknown) => logger.error(errorText(err)))
 }
 
+/** What the other peers must hold before a leaving peer may go. A lenient removal accepts a single copy. */
+export function handoverOf({ adminStates }: PlacementDeps, peer: PeerId) {
+  const isLenient = adminStates.get('leave', peer)?.isLenient === true
+  return { isLenient, needsTwo: !isLenient }
+}
+
 /**
  * Removes a leaving peer if that is safe, and returns whether it did. A TypeScript peer calls this to remove itself.
  * Only the leaving peer can stop new content from arriving between the last check and the removal.
@@ -23,8 +29,9 @@ export async function tryLeave(deps: PlacementDeps, peer: PeerId, options: Abort
   const isReady = async (surveying: Promise<Survey>, readsAll: boolean) => {
     using survey = await surveying
     if (!survey.reports.has(peer) || removalRefusal(deps, survey, peer) !== undefined) return false
-    const how = { ...options, readsAll, isLenient: adminStates.get('leave', peer)?.isLenient === true }
+    const how = { ...options, readsAll, ...handoverOf(deps, peer) }
     const departure = await assessDeparture(deps, survey, peer, how)
+    if (how.needsTwo && departure.onlyCopies.count > 0) return false
     // A reachable peer stays in the cluster until its pins have been reallocated, so that their new peers can fetch the
     // content from it.
     if (departure.movable > 0 && survey.reports.get(peer)?.isReachable) return false

@@ -209,7 +209,7 @@ describe('shards pinned by other peers', () => {
     const root = rootOf(await sharded(9))
     await halfway(9, 4, world.peer(1))
     world.crash(1)
-    await world.run(world.first.cluster.peerRemove(world.peer(1).id))
+    await world.run(Array.fromAsync(world.first.cluster.peerRemoval(world.peer(1).id, { allowsOneCopy: true })))
     await world.first.cluster.unpin(root)
     expect(world.first.state.count).toBe(0)
   })

@@ -210,7 +210,7 @@ describe('a removal', () => {
     await world.clock.advance(20_000)
     world.first.ipfs.pinned.delete(a)
     world.first.ipfs.stuck.add(a)
-    const removal = remove(second)
+    const removal = remove(second, { allowsOneCopy: true })
     await world.clock.advance(60_000)
     expect([removal.outcome, world.members]).toEqual(['running', [first, second]])
   })

@@ -58,6 +58,23 @@ const peerRemoval = s.named('PeerRemoval', () =>
 /** The progress of removing a peer. */
 export interface PeerRemoval extends s.Infer<typeof peerRemoval> {}
 
+const leftover = s.struct({ what: s.string, fix: s.doc(s.string, 'how to revoke it') })
+/** Something that the machine of a removed peer still has. */
+export interface Leftover extends s.Infer<typeof leftover> {}
+
+const removalPlan = s.named('RemovalPlan', () =>
+  s.struct({
+    peers: s.doc(s.list(s.peerId), 'those of the given peers that belong to the cluster'),
+    copied: s.doc(s.count, 'their pins that another peer will take over'),
+    reduced: s.doc(s.count, 'their pins that no further peer will get, such as those that every peer stores'),
+    onlyCopies: s.doc(blockedPins, 'pins that would be left with one copy, for which a removal needs `allow-one-copy`'),
+    warnings: s.doc(s.strings(), 'why the cluster will not survive the failure of a peer afterwards; empty if it will'),
+    leftovers: s.doc(s.list(leftover), 'what a removed machine still has'),
+  }),
+)
+/** What the removal of some peers would do. */
+export interface RemovalPlan extends s.Infer<typeof removalPlan> {}
+
 const peerDrain = s.named('PeerDrain', () =>
   s.struct({
     moved: s.doc(s.count, 'pins reallocated to other peers'),
@@ -216,6 +233,11 @@ const FORCE = option.boolean(
   'isForced',
   'proceed even if too few peers would remain for some pins. A removal then also does not wait until other peers hold the pins',
 )
+const ALLOW_ONE_COPY = option.boolean(
+  'allow-one-copy',
+  'allowsOneCopy',
+  'proceed even if pins are left with fewer replicas than their minimum, or with a single one. The removal still waits until the remaining replicas were read',
+)
 const PEERS = option.list('peers', 'peers', 'the IDs, names or ID prefixes of the peers; required')
 const FORCE_GC = option.boolean('force', 'isForced', 'also delete the blocks of pins that have no confirmed replica')
 /** The client passes the duration as text, and the server reads milliseconds. */
@@ -269,6 +291,14 @@ export const ADMIN_OPERATIONS = {
     one(peersCheck),
     { query: [argument(PEERS)], isStrict: true },
   ),
+  /** A route of its own, since release 2.0.0 would ignore `dry-run` in `removal`, and remove the peer. */
+  removalPlan: operation(
+    'GET /peers/removal-plan',
+    'admin',
+    'Get what the removal of these peers would do, and what their machines would keep. Changes nothing.',
+    one(removalPlan),
+    { query: [argument(PEERS)], isStrict: true },
+  ),
   /** That may take hours. Cancelling the call ends the wait, but not the removal. */
   peerRemove: operation(
     'DELETE /peers/:peer',
@@ -277,13 +307,13 @@ export const ADMIN_OPERATIONS = {
     nothing,
     { removesPeer: true, isCancellable: true },
   ),
-  /** The last item has `isRemoved`. Throws PEER_NEEDED unless `isForced` is set, LAST_REPLICA, QUORUM_NEEDED. */
+  /** The last item has `isRemoved`. Throws QUORUM_NEEDED, and unless allowed, LAST_REPLICA, ONLY_COPY, PEER_NEEDED. */
   removal: operation(
     'POST /peers/:peer/remove',
     'admin',
     'Remove a peer once other peers hold its pins, or immediately if it is unreachable. Streams progress; disconnecting does not cancel the removal.',
     stream(peerRemoval),
-    { query: [FORCE], removesPeer: true, as: 'peerRemoval' },
+    { query: [FORCE, ALLOW_ONE_COPY], removesPeer: true, as: 'peerRemoval' },
   ),
   /** In the last item, `pending` is 0. The next call resumes a drain. Throws PEER_NEEDED unless `isForced` is set. */
   drain: operation(

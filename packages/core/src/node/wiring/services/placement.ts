@@ -5,7 +5,7 @@ import type { ServiceInputs } from './inputs.ts'
 /** Allocates and moves pins. */
 export function wirePlacement(inputs: ServiceInputs, peers: PeerService): Placement {
   const { self, clock, remote, addresses, isConnected, isDisconnected, settings, logger, consensus } = inputs.common
-  const { history, peerSet, gatedPinset, changes, policy, needs, failureLog } = inputs.common
+  const { history, peerSet, gatedPinset, changes, policy, needs, failureLog, host } = inputs.common
   const { capacity } = inputs.capacity
   const { adminStates, admissions, monitor } = inputs.membership
   const { blockStore, gatedTracker, watchedIpfs } = inputs.storage
@@ -39,6 +39,7 @@ export function wirePlacement(inputs: ServiceInputs, peers: PeerService): Placem
     tracker: gatedTracker,
     peers,
     admissions,
+    host,
     addresses,
     history,
     changes,
