@@ -359,6 +359,20 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     expect(await adminStates()).toBe('')
   })
 
+  it('says before a removal what the cluster will not survive, and afterwards what the machine still has', async () => {
+    const removed = { removed: true, moved: 0, pending: 0, short: 0, why: '' }
+    const isAllowed = (url: URL) => url.searchParams.get('allow-one-copy') === 'true' && !url.searchParams.has('force')
+    await page.route(isAllowed, (route) => route.fulfill({ body: `${JSON.stringify(removed)}\n` }))
+    await press('Remove')
+    await see('After this removal, the cluster will not survive the failure of a peer: writes will need all 2')
+    await page.getByLabel('Accept fewer copies').check()
+    await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()
+    for (const text of ['The removed machine still has:', 'the cluster secret', 'passwords']) await see(text)
+    expect(await violations()).toEqual([])
+    await page.keyboard.press('Escape')
+    await page.unrouteAll({ behavior: 'wait' })
+  })
+
   it('shows the stuck pins of a removal, and does not treat a truncated stream as success', async () => {
     const stuck = { count: 3, examples: [{ cid, name: 'mine', why: 'no peer has room for 100 kB' }] }
     const progress = { removed: false, moved: 1, pending: 3, short: 0, why: '', stuck, waiting_for: 'a quorum' }

@@ -1,4 +1,11 @@
-import { formatBytes, type MoveProgress, type PeerDrain, type PeerRemoval, type Stall } from '@cluster/interface'
+import {
+  formatBytes,
+  type MoveProgress,
+  type PeerDrain,
+  type PeerRemoval,
+  type RemovalPlan,
+  type Stall,
+} from '@cluster/interface'
 import { span } from '../format.ts'
 import { texts } from './texts.ts'
 
@@ -24,6 +31,9 @@ export const drainText = (name: string, { moved, pending, short, why }: PeerDrai
     pending > 0 && t.pending(pending),
     short > 0 && t.short(short, why),
   )
+
+export const removalPlanText = ({ copied, reduced }: RemovalPlan): string =>
+  sentences(copied > 0 && t.copied(copied), reduced > 0 && t.reduced(reduced)) || t.planNone
 
 export const removalText = (
   name: string,

@@ -1,11 +1,11 @@
-import type { BlockedPins, JobProgress, PeerDrain, PeerRemoval } from '@cluster/interface'
+import type { BlockedPins, JobProgress, Leftover, PeerDrain, PeerRemoval, RemovalPlan } from '@cluster/interface'
 import { useEffect, useState } from 'preact/hooks'
 import { ActionButton, Dialog } from './controls.tsx'
-import { copyText, drainText, planText, removalText, stallText } from './drain-text.ts'
+import { copyText, drainText, planText, removalPlanText, removalText, stallText } from './drain-text.ts'
 import { ErrorMessage } from './error-message.tsx'
 import { Message } from './message.tsx'
 import { notify } from './notices.tsx'
-import { useOnce } from './once.ts'
+import { type Outcome, useOnce } from './once.ts'
 import { PinExamples } from './replicas.tsx'
 import { longRunningClient } from './server.ts'
 import { texts } from './texts.ts'
@@ -105,9 +105,9 @@ const LastReplicas = ({ peer }: { peer: string }) => {
   )
 }
 
-const Force = ({ text, isForced, onChange }: { text: string; isForced: boolean; onChange: (is: boolean) => void }) => (
+const Consent = ({ text, isGiven, onChange }: { text: string; isGiven: boolean; onChange: (is: boolean) => void }) => (
   <label class="tick">
-    <input type="checkbox" checked={isForced} onChange={(event) => onChange(event.currentTarget.checked)} />
+    <input type="checkbox" checked={isGiven} onChange={(event) => onChange(event.currentTarget.checked)} />
     {text}
   </label>
 )
@@ -130,7 +130,7 @@ export const Drain = ({ peer, name, onClose }: PeerDialogProps) => {
       )}
       {progress && <JobDetails update={progress} />}
       <Failure error={error} />
-      {phase === 'idle' && <Force text={t.forceDrain} isForced={isForced} onChange={setForced} />}
+      {phase === 'idle' && <Consent text={t.forceDrain} isGiven={isForced} onChange={setForced} />}
       <footer>
         <button type="button" class="button" onClick={onClose}>
           {phase === 'idle' && progress === undefined ? texts.cancel : texts.close}
@@ -145,11 +145,43 @@ export const Drain = ({ peer, name, onClose }: PeerDialogProps) => {
   )
 }
 
+/** What a removal will do, and what the cluster will not survive afterwards. */
+const RemovalPreview = ({ value: plan, error }: Outcome<RemovalPlan>) => {
+  if (error !== undefined) return <Failure error={error} />
+  if (plan === undefined) return <Summary text={t.planPending} short={0} />
+  return (
+    <>
+      <Summary text={removalPlanText(plan)} short={0} />
+      {plan.warnings.map((warning) => (
+        <p key={warning} class="plan bad" role="status">
+          {t.afterRemoval(warning)}
+        </p>
+      ))}
+    </>
+  )
+}
+
+const Leftovers = ({ leftovers }: { leftovers: readonly Leftover[] }) => (
+  <div class="plan" role="status">
+    <b>{t.leftovers}</b>
+    <ul>
+      {leftovers.map(({ what, fix }) => (
+        <li key={what}>
+          <Message text={`${what}. ${fix}`} />
+        </li>
+      ))}
+    </ul>
+  </div>
+)
+
 /** Removes a peer and shows the progress of moving its pins. */
 export const Removal = ({ peer, name, isUnreachable, onClose }: PeerDialogProps & { isUnreachable: boolean }) => {
   const [isForced, setForced] = useState(false)
+  const [allowsOneCopy, setAllowsOneCopy] = useState(false)
+  // The plan is kept for the end, since the peer that serves this page may be the one that goes.
+  const plan = useOnce((signal) => longRunningClient.removalPlan([peer], { signal }), peer)
   const { progress, phase, error, start } = useProgress<PeerRemoval>(
-    (signal) => longRunningClient.peerRemoval(peer, { isForced, signal }),
+    (signal) => longRunningClient.peerRemoval(peer, { isForced, allowsOneCopy, signal }),
     ({ isRemoved }) => isRemoved,
     () => t.removed(name),
   )
@@ -159,7 +191,7 @@ export const Removal = ({ peer, name, isUnreachable, onClose }: PeerDialogProps 
     <Dialog title={t.removeTitle(name)} onClose={onClose}>
       {!isRemoved && <p>{isUnreachable ? t.removeUnreachable : t.removeText}</p>}
       {progress === undefined ? (
-        <Plan peer={peer} />
+        <RemovalPreview {...plan} />
       ) : (
         <Summary text={removalText(name, progress)} short={progress.short} />
       )}
@@ -170,13 +202,19 @@ export const Removal = ({ peer, name, isUnreachable, onClose }: PeerDialogProps 
       )}
       {progress && <JobDetails update={progress} />}
       <Failure error={error} />
-      {phase === 'idle' && !isRemoved && <Force text={t.force} isForced={isForced} onChange={setForced} />}
+      {isRemoved && plan.value?.leftovers.length ? <Leftovers leftovers={plan.value.leftovers} /> : null}
+      {phase === 'idle' && !isRemoved && (
+        <>
+          <Consent text={t.allowOneCopy} isGiven={allowsOneCopy} onChange={setAllowsOneCopy} />
+          <Consent text={t.force} isGiven={isForced} onChange={setForced} />
+        </>
+      )}
       <footer>
         <button type="button" class="button" onClick={onClose}>
           {phase === 'idle' && progress === undefined ? texts.cancel : texts.close}
         </button>
         {!isRemoved && (
-          <ActionButton kind="danger" run={start}>
+          <ActionButton kind="danger" disabled={(plan.value ?? plan.error) === undefined} run={start}>
             {t.remove}
           </ActionButton>
         )}

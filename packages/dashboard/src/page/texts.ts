@@ -357,10 +357,15 @@ export const texts = {
     remove: 'Remove',
     removeTitle: (name: string) => `Remove ${name}?`,
     removeText:
-      'The pins of this peer are first replicated to other peers. The peer is then removed, even if you close this dialog. Until then, you can cancel the removal on the page of the peer.',
+      'The peer is removed once other peers have confirmed their replicas of its pins, even if you close this dialog. Until then, you can cancel the removal on the page of the peer.',
     removeUnreachable:
-      'This peer is unreachable. The other peers restore its pins from the remaining replicas. If it may have a last replica, the removal must be forced.',
-    force: 'Force: remove without waiting for new replicas, even if too few peers remain for its pins',
+      'This peer is unreachable, so it cannot hand over its pins. If it may have a last replica, the removal must be forced.',
+    force: 'Force: remove at once, without checking the other replicas, even if content is lost',
+    allowOneCopy: 'Accept fewer copies, or only one. The remaining copies are still checked first',
+    copied: (n: number) => `${count(n, 'pin', 'pins')} will be copied to other peers.`,
+    reduced: (n: number) => `${count(n, 'pin', 'pins')} will have one copy fewer, and will not be copied anywhere.`,
+    afterRemoval: (warning: string) => `After this removal, ${warning}.`,
+    leftovers: 'The removed machine still has:',
     moved: (n: number) => `${count(n, 'pin was', 'pins were')} reallocated to other peers.`,
     pending: (n: number) =>
       `This peer must keep ${count(n, 'pin', 'pins')} until other peers have confirmed their replicas.`,
