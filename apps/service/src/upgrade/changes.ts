@@ -16,6 +16,7 @@ import { fullKubo } from './full-kubo.ts'
 import { keptVersions } from './kept-versions.ts'
 import { privateCluster } from './private-cluster.ts'
 import { removedPeers } from './removed-peers.ts'
+import { twoPeers } from './two-peers.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
 interface Change {
@@ -43,6 +44,7 @@ const CHANGES: readonly Change[] = [
   { release: '3.0.0', check: closedApis },
   { release: '3.0.0', check: privateCluster },
   { release: '3.0.0', check: secretOnClusterPort },
+  { release: '3.0.0', check: twoPeers },
 ]
 
 /** Warns of the changes that affect a peer, since the release that last used its data. */

@@ -1,0 +1,23 @@
+import type { ClusterOverview } from '@cluster/interface'
+import { holderOfFolder } from '@cluster/runtime/lock'
+import { type Finding, warn } from '../doctor/finding.ts'
+import { clientOf } from '../status/own-client.ts'
+import type { UpgradedPeer } from './upgraded-peer.ts'
+
+/** Up to 2.0.0, a removal could leave the only copy of a pin without anyone's consent. */
+export async function twoPeers({ config, folder, env }: UpgradedPeer): Promise<Finding | undefined> {
+  if (holderOfFolder(folder) === undefined) return undefined
+  // The refusal explains itself and harms nothing, so a peer that cannot be asked is not worth a warning.
+  return clientOf(config, { env })
+    .client.overview()
+    .then(twoPeersFinding, () => undefined)
+}
+
+export const twoPeersFinding = ({ peers, pins }: Pick<ClusterOverview, 'peers' | 'pins'>): Finding | undefined =>
+  peers.length === 2 && pins > 0
+    ? warn(
+        'removal',
+        'this cluster has two peers. After the upgrade, `peers rm` and `DELETE /peers/ID` refuse to remove one of them if that leaves the only copy of a pin',
+        'if a script replaces a peer, let it add the new one first. After the upgrade, `peers rm --allow-one-copy` accepts a single copy',
+      )
+    : undefined
