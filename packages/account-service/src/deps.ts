@@ -56,6 +56,8 @@ export interface AccountServiceDeps extends Required<AccountStoreDeps>, Pick<Pub
   readonly clock: Clock
   /** For deadlines after which data is deleted: it does not immediately follow a forward jump of the system time. */
   readonly steadyClock: Pick<Clock, 'now'>
+  /** The time by which tokens and keys expire. */
+  readonly accessClock: Pick<Clock, 'now'>
   readonly logger: Logger
 }
 

@@ -62,7 +62,9 @@ export function planToken(
   const given = wanted.expiresAt ?? (lifetime && Math.min(createdAt + lifetime.defaultMs, latest))
   const expiresAt = given === undefined ? undefined : Math.round(given)
   if (expiresAt !== undefined && !(expiresAt > createdAt && expiresAt <= TIME_MAX))
-    throw badRequest('the expiry of a token must be in the future, and before the year 10000')
+    throw badRequest(
+      `the expiry of a token must be in the future, and before the year 10000: the peer's time is ${new Date(createdAt).toISOString()}`,
+    )
   const end = expiresAt ?? Number.POSITIVE_INFINITY
   if (end > latest)
     throw denied(

@@ -50,11 +50,11 @@ function currentRecord({ store, consensus }: AccountDeps, id: string | undefined
   return token
 }
 
-function validToken({ store, clock }: AccountDeps, token: TokenRecord): AccessToken {
+function validToken({ store, accessClock }: AccountDeps, token: TokenRecord): AccessToken {
   const account = store.tables.account(token.account)
   if (store.tables.revokedAt(token) !== undefined || account === undefined || account.isClosed)
     throw new ClusterError('TOKEN_INVALID', { why: 'revoked' })
-  if (token.expiresAt !== undefined && token.expiresAt <= clock.now())
+  if (token.expiresAt !== undefined && token.expiresAt <= accessClock.now())
     throw new ClusterError('TOKEN_INVALID', { why: 'expired' })
   if (account.suspendedAt !== undefined) throw new ClusterError('ACCOUNT_SUSPENDED', { account: account.name })
   return publicToken(token)
@@ -129,8 +129,8 @@ export class Tokens implements TokenApi {
     credential: Pick<TokenRecord, 'id' | 'hash' | 'secret'>,
     options: ChangeOptions,
   ): Promise<AccessToken> {
-    const { store, policy, clock } = this.#deps
-    const record = { ...credential, ...planToken(this.#holder, wanted, Math.round(clock.now())) }
+    const { store, policy, accessClock } = this.#deps
+    const record = { ...credential, ...planToken(this.#holder, wanted, Math.round(accessClock.now())) }
     const { id, account, scopes } = record
     store.writableLog()
     await policy.catchUp(options)

@@ -77,7 +77,7 @@ export {
   withLinkEndOf,
   withLinkOf,
 } from './merged-options.ts'
-export { listWithVersions, type NamedPinDeps, showAllNames, showNames } from './named-pins.ts'
+export { listWithVersions, type NamedPinDeps, requestedExpiryOf, showAllNames, showNames } from './named-pins.ts'
 export {
   asOperation,
   formatOperation,

@@ -38,7 +38,7 @@ const REQUESTS_MAX = 1_000
 const isPin = (item: Listed): item is Pin => 'maxDepth' in item
 
 /** The pinset has no expiry for a CID that is requested. It is unpinned once its own pin and all requests have expired. */
-async function expiryOf(rows: Rows, pin: Pin, options: AbortOptions): Promise<Pin['expireAt']> {
+export async function requestedExpiryOf(rows: Rows, pin: Pin, options: AbortOptions): Promise<Pin['expireAt']> {
   const needs = new Tables(rows).needs(pin.cid)
   if (needs.some(([, , , , , areEntries]) => areEntries)) return undefined
   const accounts = [...new Set(needs.map(([account]) => account))].sort()
@@ -59,7 +59,9 @@ export async function showNames<T extends Listed>(
   const rows = consensus.accountLog?.rows
   if (rows === undefined) return stored
   const item =
-    isPin(stored) && isRequested(stored) ? { ...stored, expireAt: await expiryOf(rows, stored, options) } : stored
+    isPin(stored) && isRequested(stored)
+      ? { ...stored, expireAt: await requestedExpiryOf(rows, stored, options) }
+      : stored
   if (!mayBeAdminVersion(rows, item)) return item
   return withNamedPins(item, await versionNames(rows, ADMIN_ACCOUNT, item.cid, options))
 }

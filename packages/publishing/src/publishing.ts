@@ -60,6 +60,7 @@ export function createPublishing(deps: PublishingDeps): Publishing {
     ? new RootProvider({
         ...deps,
         state: consensus.pinset,
+        hasExpired: (pin) => blocks.hasExpired(pin),
         isTakenDown: (cid, signal) => isTakenDown(cid, { signal }),
         readBlock: async (pin, cid, signal) => reader.open('cluster', pin)(parseCid(cid), { signal }),
       })

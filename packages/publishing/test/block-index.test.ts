@@ -40,7 +40,7 @@ function setUp(...roots: CID[]) {
     await index?.stop()
     rmSync(parent, { recursive: true })
   })
-  const served = new ServedPins({ state, steadyClock: clock })
+  const served = new ServedPins({ state, consensus: {}, accessClock: clock })
   return {
     folder,
     state,

@@ -36,6 +36,7 @@ async function started(initial: readonly Pin[] = [], blocks: Record<string, Uint
         node.announced.push(cid)
       },
     },
+    hasExpired: async ({ name }) => name === 'expired',
     isTakenDown: async () => node.isBroken && Promise.reject(new Error('input/output error')),
     readBlock: async (_, cid) => (cid in blocks ? blocks[cid] : Buffer.from('content')),
     clock,
@@ -51,6 +52,11 @@ async function started(initial: readonly Pin[] = [], blocks: Record<string, Uint
   }
   return { provider, pins, node, clock, logger, workers, commit }
 }
+
+it('announces no pin that has expired, although it is still stored', async () => {
+  const { node } = await started([own('a', { name: 'expired' }), own('b')])
+  expect(node.announced).toEqual(['b'])
+})
 
 it('announces a root once it is held, renews it, and stops after an unpin', async () => {
   const { provider, pins, node, clock, commit } = await started()

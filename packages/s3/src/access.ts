@@ -66,7 +66,7 @@ export class Access {
 
   /** Authenticates a request, and waits until its account's rate allows it. Dispose of the result at its end. */
   async admit(request: S3Request, res: ServerResponse): Promise<Caller & Disposable> {
-    const signature = signatureOf(request, this.#clock.now())
+    const signature = signatureOf(request, this.#clock.now(), this.#cluster.accessClock?.now())
     const { accessKeyId } = signature
     if (request.headers.get('x-amz-security-token'))
       throw new S3Error('InvalidToken', 'the keys of this cluster have no session token: unset AWS_SESSION_TOKEN')

@@ -91,7 +91,7 @@ const skewed = (signedAt: number, now: number): S3Error =>
     `the request was signed at ${iso(signedAt)}, but the peer's time is ${iso(now)}. Set both clocks to within 15 minutes`,
   )
 
-function checkExpiry(expires: string, signedAt: number, now: number): void {
+function checkExpiry(expires: string, signedAt: number, now: number, accessTime: number): void {
   if (!/^-?\d+$/.test(expires) || Number(expires) > MAX_PRESIGNED_TTL)
     throw new S3Error(
       'AuthorizationQueryParametersError',
@@ -99,11 +99,12 @@ function checkExpiry(expires: string, signedAt: number, now: number): void {
     )
   if (signedAt - now > SKEW_MAX_MS) throw skewed(signedAt, now)
   const expiresAt = signedAt + Math.max(0, Number(expires)) * 1_000
-  if (now >= expiresAt) throw new S3Error('AccessDenied', `Request has expired at ${iso(expiresAt)}: get a new URL`)
+  if (accessTime >= expiresAt)
+    throw new S3Error('AccessDenied', `Request has expired at ${iso(expiresAt)}: get a new URL`)
 }
 
-/** Reads the signature of a request, and checks all that needs no secret. */
-export function signatureOf(request: S3Request, now: number): Signature {
+/** Reads the signature of a request, and checks all that needs no secret. A presigned URL expires by `accessTime`. */
+export function signatureOf(request: S3Request, now: number, accessTime = now): Signature {
   const authorization = request.sentHeaders.get('authorization')
   const isPresigned = authorization === undefined
   if (!isPresigned && request.query.has('X-Amz-Algorithm'))
@@ -122,7 +123,7 @@ export function signatureOf(request: S3Request, now: number): Signature {
     throw malformed(
       `the credential is ${quoted(credential)}, but must be KEY/${date.slice(0, 8)}/REGION/s3/aws4_request`,
     )
-  if (isPresigned) checkExpiry(request.query.get('X-Amz-Expires') ?? '', signedAt, now)
+  if (isPresigned) checkExpiry(request.query.get('X-Amz-Expires') ?? '', signedAt, now, accessTime)
   else if (Math.abs(signedAt - now) > SKEW_MAX_MS) throw skewed(signedAt, now)
 
   const signedHeaders = new Set(texts.signedHeaders?.split(';'))

@@ -56,6 +56,14 @@ describe('a signed request', () => {
     )
   })
 
+  it('has expired once the access time has passed its end, although the system clock was set back', async () => {
+    const { method, path, query, headers } = await signer.presign(message(), { signingDate, expiresIn: 60 })
+    const url = `${path}?${new URLSearchParams(query as Record<string, string>)}`
+    const request = parseRequest({ method, url, rawHeaders: Object.entries(headers).flat() }, [])
+    expect(() => signatureOf(request, NOW, NOW + 59_000)).not.toThrow()
+    expect(() => signatureOf(request, NOW, NOW + 60_000)).toThrow('Request has expired')
+  })
+
   it('is refused if any part of it has changed', async () => {
     const signed = await signer.sign(message(), { signingDate })
     const withHeader = (name: string, value: string) => ({ ...signed, headers: { ...signed.headers, [name]: value } })

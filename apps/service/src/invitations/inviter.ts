@@ -32,7 +32,8 @@ const MEMBERS_MAX = 4
 export interface InviterDeps {
   readonly self: PeerId
   readonly secret: Uint8Array | undefined
-  readonly clock: Clock
+  /** The peer's access time. */
+  readonly clock: Pick<Clock, 'now'>
   readonly logger: Logger
 }
 

@@ -112,13 +112,13 @@ async function startDaemonPeer(
   observers: Stops,
 ): Promise<RunningPeer> {
   const { config, configFolder, identity, live, bootstrap, trustsBootstrap = true, clock, logger } = options
+  let peer: Peer | undefined
   const inviter = new Inviter({
     self: identity.id,
     secret: config.cluster.secret,
-    clock,
+    clock: { now: () => (peer?.cluster.accessClock ?? clock).now() },
     logger: logger.child('cluster'),
   })
-  let peer: Peer | undefined
   const relay = relayOptionsOf(config, () => peer)
   const network = await networkOf(options, inviter, relay.peers)
   const metrics = await metricsOf(options, observers)

@@ -24,8 +24,12 @@ type ForPrograms = Pick<
 /** The API of a cluster peer. */
 export interface Cluster extends Omit<ClusterApi, keyof Uploads>, Uploads, ForPrograms {}
 
-export function clusterOf(services: ServiceParts, features: Features, tasks: Pick<Tasks, 'hasStarted'>): Cluster {
-  const { status, accounts } = services
+export function clusterOf(
+  services: ServiceParts & Pick<ClusterApi, 'accessClock'>,
+  features: Features,
+  tasks: Pick<Tasks, 'hasStarted'>,
+): Cluster {
+  const { status, accounts, accessClock } = services
   const { sites, takedowns, gatewaySource } = services.publishing
   // The tracker starts first. An unpin before it has taken over Go's pins would leave the content in IPFS.
   const peerStatus = (): PeerStatus => (tasks.hasStarted ? status.ofPeer() : { ...status.ofPeer(), ready: false })
@@ -36,6 +40,7 @@ export function clusterOf(services: ServiceParts, features: Features, tasks: Pic
     sites,
     takedowns,
     gatewaySource,
+    accessClock,
     get isDistrusted() {
       return status.isDistrusted
     },

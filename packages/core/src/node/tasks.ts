@@ -27,7 +27,6 @@ export interface TasksDeps {
   readonly checker: Stoppable
   readonly blockStore: Stoppable
   readonly links: Stoppable
-  readonly steadyClock: Stoppable
   readonly holdings: Holdings
   readonly connectivity: Connectivity
   readonly monitoring: MonitorService
@@ -76,11 +75,10 @@ export class Tasks implements Startable {
   }
 
   async stop(): Promise<void> {
-    const { workers, capacity, checker, blockStore, links, steadyClock } = this.#deps
+    const { workers, capacity, checker, blockStore, links } = this.#deps
     // All stop at once, since a worker may be waiting for a part.
     const parts = [workers, ...this.#parts, capacity, checker, blockStore, links, this.#health]
     await Promise.all(parts.map((part) => part.stop()))
-    await steadyClock.stop()
   }
 
   /** Applies new settings. A task whose interval changed runs immediately. */

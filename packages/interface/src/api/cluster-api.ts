@@ -4,7 +4,7 @@ import type { AccessToken, Authenticator, RequestApi, Scope } from '../accounts.
 import type { BucketApi } from '../buckets.ts'
 import type { GatewayInfo, GatewaySource } from '../gateway.ts'
 import type { PeerId } from '../pin.ts'
-import type { AbortOptions } from '../runtime.ts'
+import type { AbortOptions, Clock } from '../runtime.ts'
 import type { HandlerOf } from './method-types.ts'
 import type { Infer } from './schema.ts'
 import type { Declarations } from './table.ts'
@@ -45,6 +45,8 @@ export interface Operations extends Methods<''> {
 export interface ClusterApi extends Operations {
   readonly accounts: AccountsApi
   readonly gatewaySource: GatewaySource
+  /** The time by which links, tokens and all other access end. Setting the system clock back does not turn it back. */
+  readonly accessClock: Pick<Clock, 'now'>
   /** Without a leader: whether the other peers ignore the writes of this one. */
   readonly isDistrusted: boolean
   gateway(): GatewayInfo

@@ -1,5 +1,5 @@
 import { isReadable, isUnreleased, type StoredRequest, targetOf } from '@cluster/accounts'
-import { type CidText, type ConsensusSession, publishedUntil, type SiteAddress } from '@cluster/interface'
+import { type CidText, publishedUntil, type SiteAddress } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { decodableLinks, isPast, ownPin, rootOwnersOf } from '@cluster/peer-kit'
 import type { BlockOwner } from '@cluster/peer-kit/rpc'
@@ -12,10 +12,7 @@ import type { ServedPinsDeps } from './served-pins.ts'
 
 const ROOTS_CACHED = 8_192
 
-export type PublicationDeps = ServedPinsDeps & {
-  readonly accounts: Accounts
-  readonly consensus: Pick<ConsensusSession, 'accountLog'>
-}
+export type PublicationDeps = ServedPinsDeps & { readonly accounts: Accounts }
 
 interface Publication {
   readonly owner: BlockOwner
@@ -30,7 +27,7 @@ export class Publications {
   readonly #deps: PublicationDeps
   readonly #accounts: Accounts
   /** Holds promises, so that `forget` also discards a lookup that started before the change. */
-  readonly #found = lru<Promise<Publication | undefined>>(ROOTS_CACHED)
+  readonly #found = lru<{ readonly finding: Promise<Publication | undefined>; readonly at: number }>(ROOTS_CACHED)
 
   constructor(deps: PublicationDeps) {
     this.#deps = deps
@@ -42,12 +39,14 @@ export class Publications {
   async ownerOf(root: CidText, site: SiteAddress | undefined): Promise<BlockOwner | undefined> {
     const key = site === undefined ? root : `${root} ${keyOf(site)}`
     const known = this.#found.get(key)
-    if (known !== undefined) {
-      const found = await known
+    const at = this.#deps.accessClock.now()
+    // What had expired by a clock that was ahead is published again once that clock is corrected.
+    if (known !== undefined && known.at <= at) {
+      const found = await known.finding
       if (!found?.hasExpired()) return found?.owner
     }
     const finding = site === undefined ? this.#byCid(root) : this.#atSite(root, site)
-    this.#found.set(key, finding)
+    this.#found.set(key, { finding, at })
     finding.catch(() => this.#found.delete(key))
     return (await finding)?.owner
   }
@@ -92,7 +91,7 @@ export class Publications {
     const own = await ownPin(this.#deps.state, owner.pin)
     const until = own && publishedUntil(own)
     if (own === undefined || until === undefined || !isRecursive(own)) return undefined
-    const hasExpired = () => until <= this.#deps.steadyClock.now() || isPast(own.expireAt, this.#deps.steadyClock)
+    const hasExpired = () => until <= this.#deps.accessClock.now() || isPast(own.expireAt, this.#deps.accessClock)
     return hasExpired() ? undefined : { owner, hasExpired }
   }
 
@@ -111,7 +110,7 @@ export class Publications {
   #ofRequest(request: StoredRequest, until = Number.POSITIVE_INFINITY): Publication | undefined {
     const { cid, isWrapped, expiresAt = Number.POSITIVE_INFINITY } = request
     if (!isActive(this.#accounts.find(request.account))) return undefined
-    const hasExpired = () => Math.min(expiresAt, until) <= this.#deps.steadyClock.now()
+    const hasExpired = () => Math.min(expiresAt, until) <= this.#deps.accessClock.now()
     if (!isUnreleased(request) || !isReadable(request) || hasExpired()) return undefined
     return { owner: { pin: targetOf(request).cid, codec: parseCid(cid).code, isRoot: !isWrapped }, hasExpired }
   }

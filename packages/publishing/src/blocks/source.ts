@@ -7,6 +7,8 @@ import {
   type Denylist,
   type GatewaySource,
   isClusterError,
+  isUnsetTime,
+  millisOf,
   type Pin,
   type PinsetDivergence,
   type BlockReader as ReadBlock,
@@ -94,7 +96,7 @@ export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'
   async open(root: CidText, options: OpenOptions = {}): Promise<ReadBlock> {
     const { isLocal = false, includesRecords = false } = options
     assertNotDiverged(this.#deps.divergence())
-    let [opened] = await this.#resolve(root, includesRecords, options.signal)
+    let [opened, { expireAt }] = await this.#resolve(root, includesRecords, options.signal)
     const read = async (cid: CidText, demand: Demand = {}) => {
       const { signal } = demand
       signal?.throwIfAborted()
@@ -109,7 +111,9 @@ export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'
       const pin = await this.#served.pinOf(opened.owner, includesRecords)
       return pin && isRecursive(pin) && opened.owner.codec === opened.cid.code ? this.#pull(pin, isLocal, ...args) : []
     }
-    return this.#withinBudget(read, pull, options)
+    const reader = this.#withinBudget(read, pull, options)
+    if (isUnsetTime(expireAt)) return reader
+    return Object.assign(reader, { lifetimeMs: millisOf(expireAt) - this.#deps.accessClock.now() })
   }
 
   async openPublished(
@@ -134,6 +138,10 @@ export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'
 
   async isPublished(root: CidText): Promise<boolean> {
     return (await this.#publishedPin(root)) !== undefined
+  }
+
+  async hasExpired(pin: Pin): Promise<boolean> {
+    return (await this.#served.unlessExpired(pin)) === undefined
   }
 
   async #publishedPin(root: CidText, site?: SiteAddress): Promise<Pin | undefined> {
@@ -174,6 +182,7 @@ export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'
   }
 
   apply(changes: readonly StateChange[]): void {
+    this.#served.forget()
     this.#published.forget()
     this.#locator.apply(changes)
     this.#publishedLocator.apply(changes)

@@ -29,6 +29,7 @@ export interface RootProviderDeps {
   readonly self: PeerId
   readonly state: Pick<StateReader, 'get' | 'list'>
   readonly ipfs: Pick<IpfsPort, 'provide' | 'pinLsCid'>
+  hasExpired(pin: Pin): Promise<boolean>
   isTakenDown(cid: CidText, signal: AbortSignal): Promise<boolean>
   /** Reads a block of a pin from any replica, never from the IPFS network. */
   readBlock(pin: Pin, cid: CidText, signal: AbortSignal): Promise<Uint8Array | undefined>
@@ -136,9 +137,10 @@ export class RootProvider {
 
   /** Returns false if the root is not to be announced now. */
   async #announce(cid: CidText, signal: AbortSignal): Promise<boolean> {
-    const { state, ipfs, isTakenDown, readBlock } = this.#deps
+    const { state, ipfs, hasExpired, isTakenDown, readBlock } = this.#deps
     const pin = this.#announced.has(cid) ? undefined : await state.get(cid)
-    if (pin === undefined || !this.#isCandidate(pin) || (await isTakenDown(cid, signal))) return false
+    if (pin === undefined || !this.#isCandidate(pin)) return false
+    if ((await hasExpired(pin)) || (await isTakenDown(cid, signal))) return false
     if (pin.type !== PinType.meta && (await ipfs.pinLsCid(pin, { signal })) === IpfsPinStatus.unpinned) return false
     // Unreadable content waits for the next round, because retrying it would hold up the other roots.
     if (await mayBeBackup(cid, (block) => readBlock(pin, block, signal).catch(() => undefined))) return false

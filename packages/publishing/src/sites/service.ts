@@ -4,6 +4,7 @@ import {
   ADMIN_ACCOUNT,
   type ChangeOptions,
   type CidText,
+  type Clock,
   ClusterError,
   type GatewaySource,
   type Site,
@@ -44,7 +45,8 @@ import {
 const SUBDOMAINS_MAX = 100
 const NAME_BYTES_MAX = 1_024
 
-export type SiteDeps = RecordDeps & PublishDeps & { readonly state: StateReader; readonly accounts: Accounts }
+export type SiteDeps = RecordDeps &
+  PublishDeps & { readonly state: StateReader; readonly accounts: Accounts; readonly accessClock: Pick<Clock, 'now'> }
 
 type SetOptions = Parameters<SiteApi['set']>[1]
 
@@ -96,14 +98,18 @@ export class SiteService {
     const binding = currentBinding(this.#accounts, await readRecord(this.#deps.consensus.pinset, cidOf(address)))
     if (binding?.name === undefined) return undefined
     const { account, name, hasListings = true } = binding
-    const cid = servedVersion(this.#accounts.tables, binding)
+    const cid = servedVersion(this.#accounts.tables, binding, this.#deps.accessClock.now())
     const earlierVersions = () => publicVersions(this.#accounts.tables, binding).filter((other) => other !== cid)
     if (cid !== undefined) options?.onDetails?.({ account, name, hasListings, earlierVersions })
     return cid
   }
 
+  #siteOf(address: SiteAddress, binding: SiteBinding): Site {
+    return siteOf(this.#accounts, address, binding, this.#deps.accessClock.now())
+  }
+
   #shareSources(): ShareSources {
-    return { state: this.#deps.state, accounts: this.#accounts, now: this.#deps.clock.now() }
+    return { state: this.#deps.state, accounts: this.#accounts, now: this.#deps.accessClock.now() }
   }
 
   async #list(account: string | undefined, options: AbortOptions = {}): Promise<readonly Site[]> {
@@ -113,7 +119,7 @@ export class SiteService {
       .sort((a, b) => (a.key < b.key ? -1 : 1))
       .flatMap((record) => {
         const binding = currentBinding(this.#accounts, record)
-        return binding === undefined ? [] : siteOf(this.#accounts, addressOf(record), binding)
+        return binding === undefined ? [] : this.#siteOf(addressOf(record), binding)
       })
   }
 
@@ -143,7 +149,7 @@ export class SiteService {
       await this.#checkVersions(account, wanted, options)
       if (!options.isDryRun) await writeRecord(this.#deps, { kind: 'site', key: keyOf(address) }, decide, options)
     })
-    return siteOf(this.#accounts, address, binding)
+    return this.#siteOf(address, binding)
   }
 
   /** Any version may be served, once the newer ones are gone. Those of a site are public already. */
@@ -195,7 +201,7 @@ export class SiteService {
       return before === undefined ? entryOf(address, granted) : undefined
     }
     await writeRecord(this.#deps, { kind: 'site', key: keyOf(address) }, decide, options)
-    return siteOf(this.#accounts, address, binding)
+    return this.#siteOf(address, binding)
   }
 
   /** A refusal must not rest on a record, or an account, that has just been changed through another peer. */

@@ -86,8 +86,14 @@ function servedRequest(tables: Tables, { account, name }: SiteBinding): StoredRe
   return fallback
 }
 
-export const servedVersion = (tables: Tables, binding: SiteBinding): CidText | undefined =>
-  servedRequest(tables, binding)?.cid
+/**
+ * With `now`, nothing is served once the version has expired. An older one takes its place only when it is removed, so
+ * that one wrong clock cannot roll a site back.
+ */
+export function servedVersion(tables: Tables, binding: SiteBinding, now = 0): CidText | undefined {
+  const { cid, expiresAt = Number.POSITIVE_INFINITY } = servedRequest(tables, binding) ?? {}
+  return now < expiresAt ? cid : undefined
+}
 
 /** The `since` of a site that is added now. */
 export const firstVersionAt = (tables: Tables, binding: SiteBinding & { readonly name: string }): number =>
@@ -121,8 +127,8 @@ export function publicVersions(tables: Tables, binding: SiteBinding): readonly C
   return [served, ...earlier].map(({ cid }) => cid)
 }
 
-export function siteOf(accounts: Accounts, address: SiteAddress, binding: SiteBinding): Site {
+export function siteOf(accounts: Accounts, address: SiteAddress, binding: SiteBinding, now: number): Site {
   const { account, name, hasListings } = binding
-  const cid = servedVersion(accounts.tables, binding)
+  const cid = servedVersion(accounts.tables, binding, now)
   return { ...address, account, ...(name !== undefined && { name, hasListings }), ...(cid !== undefined && { cid }) }
 }

@@ -120,24 +120,30 @@ interface Passwords {
   readonly hashes: HashVerifier
 }
 
+/** The system time, and the time by which access ends. */
+interface Times {
+  readonly now: () => number
+  readonly access: () => number
+}
+
 function byHash(login: HashedLogin, { hashes }: Passwords, refusal: Refusal): Identity {
   const known = hashes.tokenOf(login.hash)
   if (known !== undefined && sameText(login.token, known)) return { ok: true, user: login.user }
   return known === undefined ? { ...refusal, unverified: login } : refusal
 }
 
-function byJwt(token: string, passwords: Passwords, nowMs: number): Identity {
+function byJwt(token: string, passwords: Passwords, times: Times): Identity {
   const user = issuerOf(token)
   if (user === undefined) return BAD_TOKEN
   const password = passwords.of(user) ?? ''
   if (isPasswordHash(password)) return byHash({ user, hash: password, token }, passwords, BAD_TOKEN)
-  const verified = verifyToken(token, password, nowMs)
+  const verified = verifyToken(token, password, times.now(), times.access())
   return verified === undefined ? BAD_TOKEN : { ok: true, user, ...verified }
 }
 
-function byHeader(authorization: string, passwords: Passwords, clock: Clock): Identity {
+function byHeader(authorization: string, passwords: Passwords, times: Times): Identity {
   const [scheme, value] = schemeAndValue(authorization)
-  if (scheme === 'bearer') return byJwt(value, passwords, clock.now())
+  if (scheme === 'bearer') return byJwt(value, passwords, times)
   const basic = scheme === 'basic' ? basicOf(value) : undefined
   if (basic === undefined) return NO_CREDENTIALS
   const [user, password] = basic
@@ -201,6 +207,7 @@ export const createAuthentication = (
   { users, fallbackUsers = () => null, allowAnonymous }: UserPolicy,
   clock: Clock,
   accounts: () => AccountsApi | undefined = () => undefined,
+  accessTime: () => number = () => clock.now(),
 ): Authentication => {
   const passwordOf = (user: string) => {
     const all = users() ?? fallbackUsers() ?? {}
@@ -208,7 +215,8 @@ export const createAuthentication = (
   }
   const accessTokenIn = (request: IncomingMessage) => tokenIn(request, passwordOf)
   const sessions = new Sessions(clock, passwordOf)
-  const tokens = new TokenSignals(accounts, clock)
+  const tokens = new TokenSignals(accounts, clock, accessTime)
+  const times = { now: () => clock.now(), access: accessTime }
   const passwords = { of: passwordOf, hashes: new HashVerifier() }
 
   /** A failure does not count as a failed login: these tokens cannot be guessed, and tenants may share an address. */
@@ -242,7 +250,7 @@ export const createAuthentication = (
     const anonymous = requiresCredentials() ? undefined : request[AS_ANONYMOUS]
     // The credentials of a caller who needs none are ignored: `ipfs pin remote` always sends a key.
     if (anonymous && (anonymous.ok || authorization === undefined || fallbackUsers() === null)) return anonymous
-    return authorization === undefined ? byCookie(request) : byHeader(authorization, passwords, clock)
+    return authorization === undefined ? byCookie(request) : byHeader(authorization, passwords, times)
   }
   const permanentUserOf = (request: IncomingMessage): string | undefined => {
     const identity = identify(request)

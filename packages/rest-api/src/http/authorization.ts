@@ -30,7 +30,7 @@ import { errorStatus } from './error-status.ts'
 import { LoginGuard } from './login-guard.ts'
 import { OpenStreams } from './open-streams.ts'
 import { ERROR_CODE } from './raw-response.ts'
-import { accountsOf, notImplemented, type ServedCluster } from './served-cluster.ts'
+import { accessTimeOf, accountsOf, notImplemented, type ServedCluster } from './served-cluster.ts'
 
 /** Who makes a request that is allowed. */
 export interface Caller {
@@ -110,7 +110,8 @@ export class Authorization {
 
   constructor(deps: AuthorizationDeps) {
     const { clock, logger } = deps
-    const authentication = createAuthentication(deps, clock, () => this.#accounts)
+    const accessTime = () => accessTimeOf(deps.cluster, clock)
+    const authentication = createAuthentication(deps, clock, () => this.#accounts, accessTime)
     const streams = new OpenStreams(clock, (raw) => authentication.identify(raw).ok)
     setMaxListeners(0, this.#anonymous.signal)
     this.#deps = deps

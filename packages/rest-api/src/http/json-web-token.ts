@@ -31,8 +31,16 @@ export function issuerOf(token: string): string | undefined {
   }
 }
 
-/** Returns undefined unless the token is current and signed with the password. No token is valid for an empty one. */
-export function verifyToken(token: string, password: string, nowMs: number): { readonly expires: boolean } | undefined {
+/**
+ * Returns undefined unless the token is current and signed with the password. No token is valid for an empty one. It
+ * begins by the system time `nowMs`, and ends by the peer's access time.
+ */
+export function verifyToken(
+  token: string,
+  password: string,
+  nowMs: number,
+  accessMs = nowMs,
+): { readonly expires: boolean } | undefined {
   try {
     const verify =
       verifiers.get(password) ??
@@ -41,7 +49,7 @@ export function verifyToken(token: string, password: string, nowMs: number): { r
     // The library takes no clock, and unlike Go it accepts a token that was issued in the future.
     const { exp = Infinity, nbf = 0, iat = 0 } = verify(token)
     if (typeof exp !== 'number' || typeof nbf !== 'number' || typeof iat !== 'number') return undefined
-    return Math.max(nbf, iat) * 1_000 <= nowMs && nowMs < exp * 1_000 ? { expires: exp !== Infinity } : undefined
+    return Math.max(nbf, iat) * 1_000 <= nowMs && accessMs < exp * 1_000 ? { expires: exp !== Infinity } : undefined
   } catch {
     // As in Go, the client is not told why its token is invalid.
     return undefined

@@ -34,7 +34,8 @@ const ownerOf = (login: Login): string => ('token' in login ? login.token : '')
 
 interface Session {
   readonly login: Login
-  readonly expiresAt: number
+  /** Only the system clock runs while the machine sleeps, and only the monotonic one cannot be set back. */
+  readonly endsAt: { readonly system: number; readonly monotonic: number }
 }
 
 /**
@@ -55,9 +56,8 @@ export class Sessions {
   /** Starts a session in place of the request's current one. Returns the `Set-Cookie` value. */
   start(request: IncomingMessage, login: Login): string {
     this.end(request)
-    const now = this.#clock.now()
-    for (const [id, { expiresAt }] of this.#byId) {
-      if (now < expiresAt) break
+    for (const [id, session] of this.#byId) {
+      if (!this.#hasExpired(session)) break
       this.#delete(id)
     }
     const ids = this.#idsByOwner.get(ownerOf(login)) ?? new Set()
@@ -65,7 +65,8 @@ export class Sessions {
     if (ids.size >= ('token' in login ? TOKEN_SESSIONS_MAX : USER_SESSIONS_MAX)) this.#delete(oldest)
     const id = randomBytes(32).toString('base64url')
     this.#idsByOwner.set(ownerOf(login), ids.add(id))
-    this.#byId.set(id, { login, expiresAt: now + SESSION_SECONDS * 1_000 })
+    const ms = SESSION_SECONDS * 1_000
+    this.#byId.set(id, { login, endsAt: { system: this.#clock.now() + ms, monotonic: this.#clock.monotonic() + ms } })
     return cookieText(request, id, SESSION_SECONDS)
   }
 
@@ -79,8 +80,8 @@ export class Sessions {
   loginOf(id: string): Login | undefined {
     const session = this.#byId.get(id)
     if (session === undefined) return undefined
-    const { login, expiresAt } = session
-    if (this.#clock.now() < expiresAt && ('token' in login || this.#passwordOf(login.user) === login.password))
+    const { login } = session
+    if (!this.#hasExpired(session) && ('token' in login || this.#passwordOf(login.user) === login.password))
       return login
     this.#delete(id)
     return undefined
@@ -89,6 +90,10 @@ export class Sessions {
   /** Forgets the sessions that have ended, so that adding a removed user again does not revive them. */
   prune(): void {
     for (const id of this.#byId.keys()) this.loginOf(id)
+  }
+
+  #hasExpired({ endsAt }: Session): boolean {
+    return this.#clock.now() >= endsAt.system || this.#clock.monotonic() >= endsAt.monotonic
   }
 
   #delete(id: string): void {

@@ -8,10 +8,12 @@ const RECHECK_MS = 500
 export class TokenSignals {
   readonly #accounts: () => AccountsApi | undefined
   readonly #clock: Clock
+  readonly #accessTime: () => number
   /** The valid tokens that have been used. */
   readonly #controls = new Map<string, AbortController>()
 
-  constructor(accounts: () => AccountsApi | undefined, clock: Clock) {
+  constructor(accounts: () => AccountsApi | undefined, clock: Clock, accessTime: () => number) {
+    this.#accessTime = accessTime
     this.#clock = clock
     this.#accounts = accounts
   }
@@ -43,7 +45,7 @@ export class TokenSignals {
   /** A write may wait after its client has gone, when nothing else checks the token. */
   #verifyAtExpiry(text: string, expiresAt: number, { signal }: AbortController): void {
     const cancel = () => timer.cancel()
-    const timer = this.#clock.schedule(Math.max(expiresAt - this.#clock.now(), RECHECK_MS), () => {
+    const timer = this.#clock.schedule(Math.max(expiresAt - this.#accessTime(), RECHECK_MS), () => {
       signal.removeEventListener('abort', cancel)
       this.#verify(text)
       const control = this.#controls.get(text)

@@ -2,6 +2,7 @@ import type { Clock, Logger } from '@cluster/interface'
 import { CLOCK_STEP_MS } from '@cluster/peer-kit'
 import { type JsonFiles, SavedState, silentLogger, type Workers } from '@cluster/runtime'
 import * as z from 'zod'
+import { AccessClock, accessTime, unixMs } from './access-clock.ts'
 
 /**
  * After a restart, downtime looks the same as a forward jump of the system clock. If the clock is at most this far
@@ -11,24 +12,27 @@ const DOWNTIME_MS = 600_000
 /** How long a forward jump of the system clock is ignored, in case the clock gets corrected. */
 const DISTRUST_MS = 3_600_000
 const SAVE_INTERVAL_MS = 60_000
-const DATE_MAX = 8.64e15
 
 const trustedTime = z.object({
-  /** Unix milliseconds. */
-  now: z.number().nonnegative().max(DATE_MAX),
+  now: unixMs,
   /**
    * A forward jump of the system clock that is not trusted yet: its size, and how much longer the peer must run before
    * it trusts the jump.
    */
   doubt: z.object({ aheadMs: z.number(), leftMs: z.number().nonnegative() }).optional(),
+  /** Release 2.0.0 neither reads nor writes it. */
+  access: accessTime.optional(),
 })
 
 /**
- * A clock that follows the system time, but accepts a forward jump only after an hour. Without the delay, a faulty time
- * server could make pins expire on all peers at once. With `files`, the delay also applies across restarts. In
- * that case, call `load` before the first call to `now`, and `saveWith` to save the time periodically.
+ * The time by which content is deleted. It follows the system time, but accepts a forward jump only after an hour.
+ * Without the delay, a faulty time server could make pins expire on all peers at once. With `files`, the delay also
+ * applies across restarts. In that case, call `load` before the first call to `now`, and `saveWith` to save the time
+ * periodically.
  */
 export class SteadyClock implements Pick<Clock, 'now'> {
+  /** The time by which access ends. It is saved with this clock. */
+  readonly access: AccessClock
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #distrustMs: number
@@ -39,6 +43,7 @@ export class SteadyClock implements Pick<Clock, 'now'> {
   #doubt: { readonly offset: number; readonly until: number } | undefined
 
   constructor(clock: Clock, logger: Logger, files?: JsonFiles, distrustMs = DISTRUST_MS) {
+    this.access = new AccessClock(clock, logger)
     this.#distrustMs = distrustMs
     this.#clock = clock
     this.#logger = logger
@@ -52,6 +57,7 @@ export class SteadyClock implements Pick<Clock, 'now'> {
       this.#logger.warn('cannot read the last trusted time: using the system clock', { err })
     })
     if (last === undefined) return
+    this.access.resume(last.access ?? { now: last.now })
     const aheadMs = this.#clock.now() - last.now
     if (aheadMs <= DOWNTIME_MS) return
     const monotonic = this.#clock.monotonic()
@@ -67,9 +73,10 @@ export class SteadyClock implements Pick<Clock, 'now'> {
     )
   }
 
+  /** Call this after `load`. */
   saveWith(workers: Workers): void {
     if (this.#state === undefined) return
-    workers.add({ name: 'saving the trusted time', intervalMs: SAVE_INTERVAL_MS, run: () => this.#save() })
+    workers.add({ name: 'saving the trusted time', intervalMs: SAVE_INTERVAL_MS, run: () => this.#save() }).trigger()
   }
 
   /** Saves the time once more. */
@@ -115,6 +122,6 @@ export class SteadyClock implements Pick<Clock, 'now'> {
       aheadMs: this.#doubt.offset - this.#offset,
       leftMs: Math.max(0, this.#doubt.until - this.#clock.monotonic()),
     }
-    await this.#state.write({ now, doubt })
+    await this.#state.write({ now, doubt, access: this.access.toSaved() })
   }
 }

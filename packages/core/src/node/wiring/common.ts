@@ -65,6 +65,8 @@ export interface CommonParts extends Opened, Shared {
   readonly needs: PinNeeds
   readonly failureLog: FailureLog
   readonly steadyClock: SteadyClock
+  /** The time by which links, tokens and all other access end. */
+  readonly accessClock: Pick<SteadyClock, 'now'>
   /** The time by which grace periods end. */
   readonly graceClock: Pick<SteadyClock, 'now'>
   /** IPFS without the checks of `guardedIpfs` and `watchedIpfs`. */
@@ -82,7 +84,6 @@ export function wireCommon({ ports, config, opened }: CommonInputs): CommonParts
   const logger = ports.logger.child('cluster')
   const steadyClock = new SteadyClock(clock, logger, ports.files)
   const workers = ports.workers.group()
-  steadyClock.saveWith(workers)
   const divergence = () => consensus.divergence()
   const gate = new ReadGate({ membership: consensus.readiness, clock, waitMs: READ_WAIT_MS, divergence })
   const catchUp = (options: AbortOptions) =>
@@ -115,6 +116,7 @@ export function wireCommon({ ports, config, opened }: CommonInputs): CommonParts
     needs: pinNeedsOf(consensus),
     failureLog: new FailureLog(logger),
     steadyClock,
+    accessClock: steadyClock.access,
     graceClock: steadyClock.forPeriodsOf((settings.history ?? defaultHistorySettings).gracePeriodMs),
     rawIpfs: ports.ipfs,
   }

@@ -60,13 +60,15 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
     replication.holdings.onceStored,
   ]
   for (const part of stored) await part.load()
+  // Also a peer that never catches up must remember what has expired.
+  common.steadyClock.saveWith(ports.workers)
   const services = wireServices({ ports, common, capacity, membership, storage, replication })
   const parts = { ...common, ...capacity, ...membership, ...storage, ...replication, ...services }
   const features = featuresOf(parts)
   const tasks = new Tasks({ ...parts, tracker: storage.gatedTracker })
   return {
     parts: { ...parts, tasks },
-    cluster: clusterOf(services, features, tasks),
+    cluster: clusterOf(parts, features, tasks),
     unsubscribe: followPinset(parts),
     local: localPeerOf(parts, features),
     background: [storage.adoption ?? [], storage.ungatedTracker, tasks].flat(),
@@ -84,6 +86,7 @@ export async function wire(ports: PeerPorts, config: PeerSettings, opened: Opene
       capacity.capacity,
       membership.monitor,
       membership.adminStates,
+      common.steadyClock,
     ],
   }
 }

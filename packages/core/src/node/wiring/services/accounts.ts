@@ -12,7 +12,7 @@ type Services = Pick<AccountServiceDeps, 'placement' | 'status' | 'pins' | 'site
 export function wireAccounts(inputs: ServiceInputs, services: Services): AccountService {
   const { placement, status, pins, sites, following, pinsDeps, addDeps, filesDeps } = services
   const { self, version, clock, random, remote, settings, logger, consensus, history } = inputs.common
-  const { credentials, peerSet, gate, gatedPinset, policy, steadyClock, workers } = inputs.common
+  const { credentials, peerSet, gate, gatedPinset, policy, steadyClock, accessClock, workers } = inputs.common
   const { adminStates, monitor, backupGuard } = inputs.membership
   const { reader, downloads, sender, watchedIpfs } = inputs.storage
   return new AccountService({
@@ -62,6 +62,7 @@ export function wireAccounts(inputs: ServiceInputs, services: Services): Account
     workers,
     clock,
     steadyClock,
+    accessClock,
     logger,
   })
 }

@@ -10,7 +10,7 @@ const UNLIMITED = { name: ADMIN_ACCOUNT, bytesMax: Number.MAX_SAFE_INTEGER, asse
 /** What this peer serves and announces to the public. */
 export function wirePublishing(inputs: ServiceInputs, addDeps: AddDeps): Publishing {
   const { self, clock, remote, host, logger, consensus, history, members } = inputs.common
-  const { isRestart, peerSet, gatedPinset, policy, steadyClock, rawIpfs } = inputs.common
+  const { isRestart, peerSet, gatedPinset, policy, accessClock, rawIpfs } = inputs.common
   const { operations, capacity } = inputs.capacity
   const publishing = createPublishing({
     self,
@@ -29,7 +29,7 @@ export function wirePublishing(inputs: ServiceInputs, addDeps: AddDeps): Publish
     indexFolder: inputs.ports.blockIndexFolder,
     remote,
     clock,
-    steadyClock,
+    accessClock,
     logger,
     workers: inputs.common.workers,
     indexWorkers: inputs.ports.workers,
