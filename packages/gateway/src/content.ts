@@ -58,17 +58,26 @@ export async function entityAnswer(context: Context, entity: Entity, isRewrite: 
   return directoryAnswer(context, entity)
 }
 
+/** No cache may go on serving content whose publication or pin has ended. */
+function cacheControlOf({ target, dag: { lifetimeMs } }: Context, wanted = IMMUTABLE): string {
+  // A publication can end at any time.
+  if (target.isRootOnly) return 'no-cache'
+  if (lifetimeMs === undefined) return wanted
+  const seconds = Number(/max-age=(\d+)/.exec(wanted)?.[1] ?? 0)
+  return `public, max-age=${Math.min(seconds, Math.max(0, Math.floor(lifetimeMs / 1000)))}, must-revalidate`
+}
+
 /** Adds the headers that say which content this is, and how long it may be cached. */
-export function described({ request, target }: Context, entity: Entity, answer: Answer): Answer {
+export function described(context: Context, entity: Entity, answer: Answer): Answer {
+  const { request, target } = context
   if (typeof answer.body === 'string') return answer
   const { query, search, formats } = request
   const slash = request.hasFinalSlash ? '/' : ''
   const path = encodePath(target.names) + slash
   const headers: Record<string, string> = {
-    // A publication can end, which a cache must notice.
-    'Cache-Control': target.isRootOnly ? 'no-cache' : IMMUTABLE,
     ...ipfsPathHeader(target.rootPath + joinPath(target.names) + slash),
     ...answer.headers,
+    'Cache-Control': cacheControlOf(context, answer.headers['Cache-Control']),
   }
   // With the CID of a directory, a visitor could list it through another host.
   if (target.site?.hasListings !== false)

@@ -71,6 +71,7 @@ export class DagReader {
   readonly #releasesRuns: boolean | undefined
   #read: BlockReader | undefined
   #reads = 0
+  #lifetimeMs: number | undefined
   /** Opens another version of the site. */
   readonly version: (root: string) => Promise<DagReader>
   /** The reader whose blocks are sent, which is another for a file of an earlier version. */
@@ -85,6 +86,11 @@ export class DagReader {
     this.#releasesRuns = reading.releasesRuns
     this.#signal = options.signal
     this.version = (root) => DagReader.open(reading, { ...target, root: parseCid(root) }, options)
+  }
+
+  /** The time until the content expires, if it does. */
+  get lifetimeMs(): number | undefined {
+    return this.#lifetimeMs
   }
 
   /** Reads the blocks that will be sent. */
@@ -115,6 +121,7 @@ export class DagReader {
     const isBlock = target.isRootOnly && format === 'raw' && target.names.length === 0
     const singleBlock = isBlock && { singleBlock: { denylist: reader.#denylist } }
     const read = await source.open(root, { ...options, ...singleBlock, budgetBytes, site: target.address })
+    reader.#lifetimeMs = read.lifetimeMs
     reader.#read = read.reserve ? read : budget.open(async (cid) => read(cid, { signal }), { signal, budgetBytes })
     return reader
   }

@@ -53,6 +53,13 @@ describe('a gateway that serves only what is published', () => {
     expect((await get(path, { host: 'other.example.org' })).status).toBe(404)
   })
 
+  it('lets no cache keep the listing of a folder', async () => {
+    const { source, get } = await startGateway({ serve: 'published' })
+    Object.assign(source, { openPublished: source.open })
+    const { text, headers } = await get(`/ipfs/${source.directory({ 'a.txt': 'a' })}/`)
+    expect([text, headers['cache-control']]).toEqual([expect.stringContaining('a.txt'), 'no-cache'])
+  })
+
   it('serves only the sites of a source that does not say what is published', async () => {
     const { source, get } = await startGateway({ serve: 'published' })
     const root = source.directory({ 'index.html': 'home' })
@@ -61,6 +68,19 @@ describe('a gateway that serves only what is published', () => {
     expect((await get(`/ipfs/${root}/`)).status).toBe(404)
     expect((await get('/', { host: `${root}.ipfs.example.net` })).status).toBe(404)
   })
+})
+
+it.each([
+  ['a.txt', 90_500, 90],
+  ['', 90_500, 90],
+  ['', 30 * 86_400_000, 604_800],
+])('a cache keeps "%s" of a pin that expires in %i ms for %i s', async (path, lifetimeMs, seconds) => {
+  const { source, get } = await startGateway({ serve: 'all' })
+  const open: GatewaySource['open'] = source.open.bind(source)
+  const expiring: typeof open = async (...args) => Object.assign(await open(...args), { lifetimeMs })
+  Object.assign(source, { open: expiring })
+  const { headers } = await get(`/ipfs/${source.directory({ 'a.txt': 'a' })}/${path}`)
+  expect(headers['cache-control']).toBe(`public, max-age=${seconds}, must-revalidate`)
 })
 
 it.each([

@@ -21,6 +21,8 @@ export interface BlockReader {
    * Throws BUSY. A reader that has this limits its own memory and read-ahead.
    */
   readonly reserve?: (copies: number) => void
+  /** The time until the content expires, if it does. Caches are told to keep it no longer. */
+  readonly lifetimeMs?: number
 }
 
 /** The takedowns. A path is `/ipfs/CID` or `/ipns/HOST`, followed by decoded names. */
