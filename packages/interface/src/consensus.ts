@@ -77,6 +77,11 @@ export interface ConsensusSession {
    * NO_LEADER, CATCHING_UP.
    */
   readonly readBarrier?: (options?: AbortOptions) => Promise<void>
+  /**
+   * Optional capability: resolves when this peer has applied the writes that it missed while it was down, paused or cut
+   * off. Unlike `readBarrier`, it needs no quorum on a peer that has kept running. Throws CATCHING_UP.
+   */
+  readonly applyMissed?: (options?: AbortOptions) => Promise<void>
   /** Optional capability: replicates accounts, and applies their pin requests to `pinset`. */
   readonly accountLog?: AccountLog
   /** Set if and only if the provider has no leader, and is only eventually consistent. */

@@ -44,7 +44,10 @@ export interface SiteDetails {
   earlierVersions(): readonly CidText[]
 }
 
-/** What a gateway reads. No method needs a quorum. Each may throw STARTING, or BUSY. */
+/**
+ * What a gateway reads. Each method may throw BUSY, and STARTING, CATCHING_UP or NOT_SYNCED until a peer has applied
+ * what it missed while it was away. A peer that keeps running needs no quorum.
+ */
 export interface GatewaySource {
   /**
    * Returns a reader for `root` and for the blocks that it links to, directly or not. Throws CONTENT_NOT_FOUND unless

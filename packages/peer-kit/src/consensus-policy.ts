@@ -26,6 +26,11 @@ interface PinsetRules {
   catchUp(options: AbortOptions): Promise<void>
   /** Resolves when the pinset lacks no write that this peer has heard of. Asks no other peer. Throws NOT_SYNCED. */
   awaitKnownWrites(options: AbortOptions): Promise<void>
+  /**
+   * Resolves when the pinset has the writes that this peer missed while it was away, as far as it can tell. A peer that
+   * is cut off while it runs cannot tell. Throws CATCHING_UP, NOT_SYNCED.
+   */
+  applyMissed(options: AbortOptions): Promise<void>
   /** Whether the pinset says nothing yet about what is not pinned, although reads are served. */
   isInFirstSync(): boolean
   /** Whether the tracker can start before the pinset has arrived. If not, what precedes its start is a replay. */
@@ -98,7 +103,10 @@ export interface ConsensusPolicy extends PinsetRules, PeerRules, DutyRules, Foll
 
 export interface PolicyDeps {
   readonly self: PeerId
-  readonly consensus: Pick<ConsensusSession, 'peers' | 'pinset' | 'readBarrier' | 'readiness' | 'status' | 'sync'>
+  readonly consensus: Pick<
+    ConsensusSession,
+    'applyMissed' | 'peers' | 'pinset' | 'readBarrier' | 'readiness' | 'status' | 'sync'
+  >
   readonly settings: Pick<ClusterSettings, 'followerMode'>
   readonly clock: Clock
 }
@@ -130,6 +138,8 @@ function withLeader({ consensus, settings: { followerMode } }: PolicyDeps): Cons
       }
     },
     awaitKnownWrites: async () => {},
+    applyMissed: async (options) =>
+      consensus.applyMissed ? consensus.applyMissed(options) : consensus.readiness.assertCaughtUp(),
     isInFirstSync: () => false,
     startsUnsynced: false,
     provesFormerPinsets: true,
@@ -179,6 +189,7 @@ function withoutLeader(deps: PolicyDeps, sync: PinsetSync): ConsensusPolicy {
     sync,
     catchUp: awaitKnownWrites,
     awaitKnownWrites,
+    applyMissed: awaitKnownWrites,
     isInFirstSync: () => !sync.isSynced && consensus.status().sync?.isFirstSync === true,
     startsUnsynced: true,
     // Peers apply the same writes in different orders.

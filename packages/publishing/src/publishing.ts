@@ -5,10 +5,11 @@ import type { BlockOwners } from '@cluster/peer-kit/rpc'
 import type { Workers } from '@cluster/runtime'
 import { BlockSource, type BlockSourceDeps } from './blocks/source.ts'
 import { RootProvider, type RootProviderDeps } from './providing/root-provider.ts'
+import { assertRecordsKnown } from './records.ts'
 import { type SiteDeps, SiteService } from './sites/service.ts'
 import { type TakedownDeps, TakedownService } from './takedowns/service.ts'
 
-/** `state` waits until the peer has caught up. What a gateway reads comes from `consensus.pinset`, which does not. */
+/** `state` waits until the peer has caught up. What a gateway reads comes from `consensus.pinset`, which needs no quorum. */
 export type PublishingDeps = SiteDeps &
   Omit<TakedownDeps, 'open' | 'openRecord'> &
   Omit<BlockSourceDeps, 'readiness' | 'divergence'> &
@@ -65,14 +66,22 @@ export function createPublishing(deps: PublishingDeps): Publishing {
         readBlock: async (pin, cid, signal) => reader.open('cluster', pin)(parseCid(cid), { signal }),
       })
     : undefined
+  /** A link, a site or an account may have been stopped while this peer was away. */
+  const whenBack = async <T>({ signal }: AbortOptions = {}, read: () => Promise<T>): Promise<T> => {
+    assertRecordsKnown(deps)
+    await deps.policy.applyMissed(signal ? { signal } : {})
+    return read()
+  }
   return {
     gatewaySource: {
       // The options are copied, so that no caller can open the records.
-      open: (root, { isLocal = false, budgetBytes, signal } = {}) =>
-        blocks.open(root, { isLocal, budgetBytes, ...(signal && { signal }) }),
-      openPublished: (root, options) => blocks.openPublished(root, options),
-      resolveSite: (address, options) => sites.resolve(address, options),
-      denylist: (options) => takedowns.denylist(options),
+      open: (root, { isLocal = false, budgetBytes, signal } = {}) => {
+        const options = { isLocal, budgetBytes, ...(signal && { signal }) }
+        return whenBack(options, () => blocks.open(root, options))
+      },
+      openPublished: (root, options) => whenBack(options, () => blocks.openPublished(root, options)),
+      resolveSite: (address, options) => whenBack(options, () => sites.resolve(address, options)),
+      denylist: (options) => whenBack(options, () => takedowns.denylist(options)),
     },
     sites: sites.api,
     sitesOf: (account) => sites.of(account),

@@ -55,7 +55,7 @@ export interface Entry {
 
 export interface RecordDeps extends OperationDeps {
   readonly consensus: Writes & Pick<ConsensusSession, 'pinset' | 'readiness' | 'divergence' | 'accountLog'>
-  readonly policy: Pick<ConsensusPolicy, 'mayWrite' | 'catchUp' | 'isInFirstSync' | 'sync'>
+  readonly policy: Pick<ConsensusPolicy, 'mayWrite' | 'catchUp' | 'applyMissed' | 'isInFirstSync' | 'sync'>
   /** Whether the pinset had been written before this start. */
   readonly isRestart: boolean
   readonly clock: Clock
@@ -105,10 +105,7 @@ export async function listRecords(
   return found
 }
 
-/**
- * Throws unless the local pinset can stand for the records. A restarted peer goes by what it has stored, so that it
- * needs no quorum. A new peer knows no takedown yet.
- */
+/** Throws unless the local pinset can stand for the records. A new peer knows no takedown yet. */
 export function assertRecordsKnown({ consensus, policy, isRestart }: RecordDeps): void {
   assertNotDiverged(consensus.divergence())
   if (policy.isInFirstSync() || !(isRestart || consensus.readiness.isCaughtUp)) throw new ClusterError('STARTING', {})

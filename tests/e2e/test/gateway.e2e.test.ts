@@ -143,14 +143,16 @@ describe('a published site in Chromium', NEEDS_CHROMIUM, () => {
     await expectFrame(75)
   })
 
-  it('is served by a peer that has restarted without a quorum', async () => {
+  it('is served by a restarted peer only once a quorum has told it what it missed', async () => {
     const [last] = holders
     if (last === undefined) throw new Error('the site needs a holder')
     const own = await enableGateway(last)
     await Promise.all(cluster.peers.map((peer) => peer.kill()))
     last.start()
     url = `http://blog.localhost:${own}/`
+    const probe = async () => (await fetch(`http://127.0.0.1:${own}/ipfs/bafkqaaa`).catch(() => undefined))?.status
+    await expect.poll(probe, { timeout: 30_000 }).toBe(503)
+    for (const peer of cluster.peers) if (peer !== last) peer.start()
     await expect.poll(heading, { timeout: 30_000 }).toBe('first')
-    expect((await fetch(`${last.restUrl}/health/ready`)).status).toBe(503)
   })
 })

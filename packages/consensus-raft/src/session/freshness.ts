@@ -10,6 +10,8 @@ export interface FreshnessDeps {
 }
 
 const TICK_MIN_MS = 1_000
+/** If the process has not run for this much longer than a tick, the others may have elected a new leader. */
+const STALL_MS = 500
 /** If the process has not run for this much longer than a tick, it was paused. */
 const PAUSE_MS = 5_000
 /** Outlasts the messages that were buffered during a pause, and the lease that they may have renewed. */
@@ -37,18 +39,21 @@ export class Freshness {
    * that index is applied.
    */
   #lead: { readonly term: Term; readonly from: Index } | undefined
-  readonly #tickMs: number
+  /** A peer that is in step with its leader hears from it several times in this time. */
+  readonly tickMs: number
   #timer: Timer
   /** When the process was last seen running. Only the wall clock advances while the machine is suspended. */
   #seen: { readonly monotonic: number; readonly wall: number }
   #ticksInDoubt = 0
+  #stalledAt = Number.NEGATIVE_INFINITY
+  #pausedAt = Number.NEGATIVE_INFINITY
 
   constructor(deps: FreshnessDeps) {
     this.#deps = deps
     const { raft, watch, clock } = deps
     this.#seen = { monotonic: clock.monotonic(), wall: clock.now() }
-    this.#tickMs = Math.max(deps.leaseMs ?? 0, TICK_MIN_MS)
-    this.#timer = clock.schedule(this.#tickMs, () => this.#tick())
+    this.tickMs = Math.max(deps.leaseMs ?? 0, TICK_MIN_MS)
+    this.#timer = clock.schedule(this.tickMs, () => this.#tick())
     this.#unsubscribe = [
       watch.onCommit((index) => this.#onCommit(index)),
       raft.onChange(({ role, term }) => {
@@ -70,6 +75,15 @@ export class Freshness {
     return { appliedIndex, ageMs: this.#freshAt === undefined ? undefined : clock.monotonic() - this.#freshAt }
   }
 
+  /** The monotonic times at which this peer was last caught up, and resumed after its last stall and its last pause. */
+  timeline(): { readonly syncedAt: number; readonly stalledAt: number; readonly pausedAt: number } {
+    const { ageMs = Number.POSITIVE_INFINITY } = this.now()
+    const now = this.#seen.monotonic
+    // For a tick after a stall, the lease of a leader and the buffered heartbeats prove nothing.
+    const syncedAt = Math.min(now - ageMs, now - this.#stalledAt < this.tickMs ? this.#stalledAt - 1 : now)
+    return { syncedAt, stalledAt: this.#stalledAt, pausedAt: this.#pausedAt }
+  }
+
   stop(): void {
     this.#timer.cancel()
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
@@ -78,7 +92,7 @@ export class Freshness {
   #tick(): void {
     this.#noticePause()
     if (this.#ticksInDoubt > 0) this.#ticksInDoubt--
-    this.#timer = this.#deps.clock.schedule(this.#tickMs, () => this.#tick())
+    this.#timer = this.#deps.clock.schedule(this.tickMs, () => this.#tick())
   }
 
   #noticePause(): void {
@@ -87,7 +101,9 @@ export class Freshness {
     this.#seen = { monotonic: clock.monotonic(), wall: clock.now() }
     const elapsedMs = this.#seen.monotonic - before.monotonic
     const pausedMs = Math.max(elapsedMs, this.#seen.wall - before.wall)
-    if (pausedMs < this.#tickMs + PAUSE_MS) return
+    if (pausedMs >= this.tickMs + STALL_MS) this.#stalledAt = this.#seen.monotonic
+    if (pausedMs < this.tickMs + PAUSE_MS) return
+    this.#pausedAt = this.#seen.monotonic
     if (this.#isFreshLeader()) this.#freshAt = before.monotonic
     if (this.#freshAt !== undefined) this.#freshAt -= pausedMs - elapsedMs
     this.#pending = undefined

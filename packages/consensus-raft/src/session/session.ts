@@ -16,6 +16,7 @@ import { MembershipPoller } from '../membership/poller.ts'
 import type { OwnView } from '../membership/verdict.ts'
 import type { RaftRemote } from '../remote.ts'
 import { lastWriteIn } from '../storage/own-log.ts'
+import { Absence } from './absence.ts'
 import { CommitWatch } from './commit-watch.ts'
 import { Freshness } from './freshness.ts'
 import { Membership } from './membership.ts'
@@ -159,6 +160,8 @@ function sessionOf(
     policy,
     logger: logger.child('raft'),
   })
+  const readBarrier: RaftConsensus['readBarrier'] = (options) => consensus.readBarrier(options)
+  const absence = new Absence({ raft, membership, watch, freshness, readBarrier, clock })
   const poller = new MembershipPoller({ ...deps, logger: logger.child('cluster') })
   const removal = poller.watchSuccessors(membership, settings.peerWatchIntervalMs)
   return {
@@ -187,7 +190,8 @@ function sessionOf(
       commit: (commands, options) => consensus.logCommands(commands, options),
       commitIf: (condition, commands, options) => consensus.logCommandsIf(condition, commands, options),
     },
-    readBarrier: (options) => consensus.readBarrier(options),
+    readBarrier,
+    applyMissed: (options) => absence.applyMissed(options),
     status: () => ({
       ...membership.status(),
       cluster: deps.clusterId(),

@@ -7,6 +7,7 @@ import { FileStorage, MemoryDisk, MemoryNetwork, MemoryStorage, RaftNode, type R
 import { eventually, MemoryLogger, SeededRandom, settle, systemClock, VirtualClock } from '@cluster/testkit'
 import { onTestFinished } from 'vitest'
 import { PinState } from '../../src/log/pin-state.ts'
+import { Absence } from '../../src/session/absence.ts'
 import { CommitWatch } from '../../src/session/commit-watch.ts'
 import { Freshness } from '../../src/session/freshness.ts'
 import type { LeaderService } from '../../src/session/leader-writes.ts'
@@ -22,6 +23,7 @@ export interface Peer {
   readonly membership: Membership
   readonly consensus: RaftConsensus
   readonly freshness: Freshness
+  readonly absence: Absence
   readonly policy: VoterPolicy | undefined
 }
 
@@ -107,7 +109,9 @@ export class Group {
       retryDelayMs: 200,
     })
     const freshness = new Freshness({ raft, watch, clock: this.clock })
-    const peer = { id, state, raft, membership, consensus, freshness, policy }
+    const readBarrier = (options: AbortOptions) => consensus.readBarrier(options)
+    const absence = new Absence({ raft, membership, watch, freshness, readBarrier, clock: this.clock })
+    const peer = { id, state, raft, membership, consensus, freshness, absence, policy }
     this.peers.set(id, peer)
     return peer
   }

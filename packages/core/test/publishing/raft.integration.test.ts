@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs'
 import { keyOf } from '@cluster/connector-kit'
-import { type GatewaySource, pinOf } from '@cluster/interface'
+import { type GatewaySource, PinKey, pinOf } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import type { CID } from 'multiformats/cid'
 import { expect, it } from 'vitest'
@@ -20,7 +20,7 @@ function store(node: DagIpfs): void {
   for (const cid of [root, page]) node.stored.set(keyOf(cid), blocks.get(`${cid}`) as Uint8Array)
 }
 
-it('serves the pin of another peer after both have restarted without a quorum', async () => {
+it('serves the pin of another peer after both have lost their quorum', async () => {
   const peers = await Promise.all(Array.from({ length: 4 }, () => LibraryPeer.create()))
   const [gateway, holder] = peers as [LibraryPeer, LibraryPeer]
   const initPeerset = peers.map(({ address }) => address)
@@ -29,14 +29,36 @@ it('serves the pin of another peer after both have restarted without a quorum', 
   const pin = pinOf(`${root}`, { replicationFactorMin: 1, replicationFactorMax: 1 })
   await gateway.running.consensus.logPin({ ...pin, allocations: [holder.id] })
   await holder.running.consensus.readBarrier()
-  await Promise.all(peers.map((peer) => peer.stop()))
+  await Promise.all(peers.slice(2).map((peer) => peer.stop()))
   const hasIndex = () => readdirSync(holder.folder, { recursive: true }).some((name) => name.includes('block-index'))
   expect(hasIndex()).toBe(false)
 
-  await holder.start({ initPeerset, waitUntilReady: false })
-  const { cluster } = await gateway.start({ initPeerset, waitUntilReady: false })
+  const { cluster } = gateway.running
+  await eventually(() => cluster.peerStatus().leader === undefined)
   expect(await textOf(cluster.gatewaySource, page)).toBe('page')
   expect([cluster.peerStatus().ready, hasIndex()]).toEqual([false, true])
+})
+
+it('a peer that was down when a link was stopped never serves it again', async () => {
+  const peers = await LibraryPeer.three()
+  const [first, second, third] = peers
+  for (const peer of peers) store(new DagIpfs(peer.ipfs))
+  await first.running.cluster.pin(pinOf(`${root}`, { metadata: { [PinKey.published]: `${root}` } }))
+  const answer = async () =>
+    third.running.cluster.gatewaySource.openPublished?.(`${root}`).then(
+      () => 'served',
+      (err) => err.code,
+    )
+  await eventually(async () => expect(await answer()).toBe('served'))
+  await third.stop()
+  await first.running.cluster.unpin(`${root}`)
+  await Promise.all([first.stop(), second.stop()])
+
+  await third.start({ waitUntilReady: false })
+  const answers = new Set([await answer()])
+  await first.start({ waitUntilReady: false })
+  await eventually(async () => answers.add(await answer()).has(notFound.code))
+  expect([...answers]).toEqual(['CATCHING_UP', notFound.code])
 })
 
 it("serves an account's pin until it is removed, although undo keeps its blocks", async () => {

@@ -294,8 +294,9 @@ it('one of several concurrent requests for a host through three peers wins, and 
   first.ipfs.blocks.set(a, Buffer.from('a'))
   await first.running.cluster.viewOf(ADMIN_ACCOUNT, ALL).requests.set({ cid: a, name })
   await eventually(async () => expect(await third.running.cluster.gatewaySource.resolveSite(BLOG)).toBe(a))
-  await Promise.all([first.stop(), second.stop(), third.stop()])
-  const { cluster } = await third.start({ waitUntilReady: false })
+  await Promise.all([first.stop(), second.stop()])
+  const { cluster } = third.running
+  await eventually(() => cluster.peerStatus().leader === undefined)
   expect(await cluster.gatewaySource.resolveSite(BLOG)).toBe(a)
 })
 

@@ -1,4 +1,4 @@
-import { type ClusterApi, PinType, pinOf } from '@cluster/interface'
+import { type ClusterApi, ClusterError, PinType, pinOf } from '@cluster/interface'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -91,13 +91,28 @@ describe('a blocked path', () => {
 
 it.each([
   [false, 'STARTING'],
-  [true, 'served'],
-])('a peer that has not caught up answers only if it has stored a pinset: %s', async (isRestart, outcome) => {
+  [true, 'CATCHING_UP'],
+])('a peer that has not caught up answers its gateway nothing (after a restart: %s)', async (isRestart, code) => {
   const { cluster, deps } = (await worldOf(1, { isRestart })).first
-  Object.assign(deps.consensus.readiness, { isCaughtUp: false })
-  const reads = [cluster.gatewaySource.denylist(), cluster.gatewaySource.resolveSite({ subdomain: 'blog' })]
-  const outcomes = (await Promise.allSettled(reads)).map((read) => ('reason' in read ? read.reason.code : 'served'))
-  expect(outcomes).toEqual([outcome, outcome])
+  const assertCaughtUp = () => {
+    throw new ClusterError('CATCHING_UP', { applied: 1, target: 2 })
+  }
+  Object.assign(deps.consensus.readiness, { isCaughtUp: false, assertCaughtUp })
+  const { denylist, resolveSite, open, openPublished } = cluster.gatewaySource
+  for (const read of [denylist, () => resolveSite({ subdomain: 'blog' }), () => open(a), () => openPublished?.(a)])
+    await expect(read()).rejects.toMatchObject({ code })
+})
+
+it('without a leader, a gateway waits for the writes that its peer has heard of', async () => {
+  const world = await worldOf(2, { isLeaderless: true })
+  const { id, cluster } = world.peer(1)
+  expect(await blocked(cluster)).toEqual([])
+  world.lagging.set(id, [])
+  await world.first.cluster.takedowns.block(a)
+  await expect(world.run(blocked(cluster))).rejects.toMatchObject({ code: 'NOT_SYNCED' })
+  const waiting = blocked(cluster)
+  world.sync(id)
+  expect(await waiting).toEqual([A])
 })
 
 describe('an imported list', () => {

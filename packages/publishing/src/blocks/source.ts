@@ -57,7 +57,7 @@ interface Root {
   linksKnownUntil: number
 }
 
-/** The blocks of the cluster's pins, wherever they are held. It needs no quorum, and works before the peer is ready. */
+/** The blocks of the cluster's pins, wherever they are held. It needs no quorum. */
 export class BlockSource implements Pick<GatewaySource, 'open' | 'openPublished'> {
   readonly #deps: BlockSourceDeps
   readonly #served: ServedPins

@@ -16,7 +16,6 @@ import {
 import { type Accounts, requestsFor } from '../accounts.ts'
 import { assertPublishable, type PublishDeps } from '../check/check.ts'
 import {
-  assertRecordsKnown,
   type GatewayRecord,
   listRecords,
   type RecordDeps,
@@ -94,7 +93,6 @@ export class SiteService {
     address: SiteAddress,
     options?: Parameters<GatewaySource['resolveSite']>[1],
   ): Promise<CidText | undefined> {
-    assertRecordsKnown(this.#deps)
     const binding = currentBinding(this.#accounts, await readRecord(this.#deps.consensus.pinset, cidOf(address)))
     if (binding?.name === undefined) return undefined
     const { account, name, hasListings = true } = binding
