@@ -76,6 +76,11 @@ async function start(gateway: GatewayInfo = { url: 'http://localhost:8080', hasS
       if (!isDryRun) state.sites.push(site)
       return site
     },
+    async stop(name) {
+      const stopped = state.sites.filter((site) => site.name === name)
+      state.sites = state.sites.filter((site) => site.name !== name)
+      return stopped
+    },
     async remove(address) {
       const isAt = ({ host, subdomain }: Site) => host === address.host && subdomain === address.subdomain
       if (!state.sites.some(isAt)) throw new ClusterError('SITE_NOT_FOUND', { host: '' })
@@ -419,6 +424,42 @@ describe('sites', () => {
     state.sites = [{ host: 'example.org', account: 'removed', name: 'blog' }]
     expect(await ctl('sites rm example.org')).toMatchObject({ code: 0, stdout: 'Removed example.org\n' })
     expect(state.sites).toEqual([])
+  })
+
+  it.each(['blog', 'blog example.org', 'example.org blog'])('"sites rm %s" ends all addresses', async (words) => {
+    const { state, ctl } = await withVersions(versionOf(A))
+    await ctl('sites add blog --domain example.org')
+    const { code, stdout, stderr } = await ctl(`sites rm ${words}`)
+    expect([code, stdout.split('\n').sort(), stderr]).toEqual([0, ['', 'Removed blog', 'Removed example.org'], ''])
+    expect(state.sites).toEqual([])
+  })
+
+  it('a name ends all addresses also on a peer that removes only single ones', async () => {
+    const { api, state, ctl } = await withVersions(versionOf(A))
+    await ctl('sites add blog --domain example.org')
+    Object.assign(Reflect.get(api, 'sites'), { stop: undefined })
+    expect((await ctl('sites rm blog')).stdout).toBe('Removed blog\nRemoved example.org\n')
+    expect(state.sites).toEqual([])
+  })
+
+  it.each([
+    ['example.org', 'blog'],
+    ['blog --address', 'example.org'],
+  ])('"sites rm %s" ends one address, and names the other', async (words, other) => {
+    const { state, ctl } = await withVersions(versionOf(A))
+    await ctl('sites add blog --domain example.org')
+    expect((await ctl(`sites rm ${words}`)).stderr).toBe(`"blog" is still served at ${other}\n`)
+    expect(state.sites).toHaveLength(1)
+  })
+
+  it('removes nothing if a word is the name of one site and the address of another', async () => {
+    const { state, ctl } = await start()
+    state.sites = [
+      { subdomain: 'blog', account: ADMIN_ACCOUNT, name: 'next' },
+      { host: 'example.org', account: ADMIN_ACCOUNT, name: 'blog' },
+    ]
+    expect(await ctl('sites rm blog')).toMatchObject({ code: 1, stderr: expect.stringContaining('--address') })
+    expect(state.sites).toHaveLength(2)
   })
 
   it('a site is added for an existing named pin, listed, and removed by its address or its URL', async () => {

@@ -22,6 +22,7 @@ const INPUTS = new Map<Route, { query?: string; body?: string }>([
   [ROUTES.replicationSet, { query: 'factors=2' }],
   [ROUTES.setSite, { query: 'name=blog' }],
   [ROUTES.removeSite, { query: 'subdomain=blog' }],
+  [ROUTES.stopSite, { query: 'name=blog' }],
   [ROUTES.grantHost, { query: 'host=example.org&account=acme' }],
   [ROUTES.blockPath, { query: `path=${CID}` }],
   [ROUTES.unblockPath, { query: `path=${CID}` }],

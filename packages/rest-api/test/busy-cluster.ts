@@ -102,6 +102,7 @@ export const requestOf = ({ method, path, body }: Route): RawRequest => ({
     .replace(/\/peers\/(check|removal-plan)/, `$&?peers=${OTHER}`)
     .replace('/moves/limit', '/moves/limit?bytes-per-second=1')
     .replace(/^\/sites$/, method === 'GET' ? '$&' : `$&?host=example.org${method === 'POST' ? '&name=site' : ''}`)
+    .replace('/sites/all', '$&?name=site')
     .replace('/sites/grants', '$&?host=example.org&account=acme')
     .replace(/^\/denylist$/, method === 'GET' ? '$&' : `$&?path=${CID}`)
     .replace(/:bucket\/(object|content)$/, '$&?key=a')

@@ -16,6 +16,7 @@ export const busyGateway = (): Required<Pick<ClusterApi, 'gateway' | 'sites' | '
     link: async (cid) => ({ cid, isServed: true }),
     set: async () => SITE,
     remove: async () => SITE,
+    stop: async () => [SITE],
     grant: async () => GRANT,
   },
   takedowns: {

@@ -84,7 +84,7 @@ it('a redeploy keeps the scripts of open pages, and the choice of listings at ev
   await ctl('sites add app --domain app.example --listing')
   expect((await get('/assets/', 'app.example')).status).toBe(200)
   expect([await publish('v3', '--no-listing'), (await get('/assets/', 'app.example')).status]).toEqual([404, 404])
-  await ctl('sites rm app app.example')
+  await ctl('sites rm app')
 })
 
 it('in crdt mode, a site gets a lasting pin and the URL of its CID', async () => {

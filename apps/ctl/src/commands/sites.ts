@@ -1,15 +1,7 @@
 import { Args, Flags } from '@cluster/cli'
-import {
-  ADMIN_ACCOUNT,
-  type GatewayInfo,
-  nanosOf,
-  type PinRequest,
-  type Share,
-  type Site,
-  TrackerStatus,
-} from '@cluster/interface'
+import { ADMIN_ACCOUNT, nanosOf, type PinRequest, type Share, type Site, TrackerStatus } from '@cluster/interface'
 import { ROUTES } from '@cluster/interface/api'
-import { RestError, shareUrl, siteUrl } from '@cluster/rest-api/client'
+import { shareUrl, siteUrl } from '@cluster/rest-api/client'
 import { cidArgument, eachArgument, requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { waitTimeoutFlag } from '../flags.ts'
@@ -20,6 +12,7 @@ import { addressText, PUBLIC_COLUMNS, type PublicItem, shareText, siteText } fro
 import { Table } from '../format/table.ts'
 import { quoted } from '../pin-names.ts'
 import { ownShares, removeShare, SERVES_ALL, sharesAt, sharesIfAny } from '../publish/shares.ts'
+import { SiteRemoval } from '../publish/site-removal.ts'
 import {
   addressFlags,
   hiddenConsent,
@@ -187,74 +180,49 @@ $ ipfs-cluster-ctl sites rollback blog`
   }
 }
 
-/** Finds a site by its host name, its subdomain or its URL. Throws ClientError. */
-function siteAt(text: string, sites: readonly Site[], gateway: GatewayInfo): Site {
-  // The host of a site may also serve links.
-  const isLink = /^https?:\/\/[^/]*\/ipfs\/[^/]/i.test(text)
-  const wanted =
-    (!isLink && /^https?:\/\//i.test(text) && URL.parse(text)?.hostname) || text.toLowerCase().replace(/\.$/, '')
-  const site =
-    sites.find(({ host }) => host === wanted) ??
-    sites.find((each) => each.subdomain === wanted || URL.parse(siteUrl(gateway, each) ?? '')?.hostname === wanted)
-  if (site !== undefined) return site
-  const addresses = sites.filter(({ name }) => name === text).map(addressText)
-  const fix =
-    addresses.length === 0
-      ? 'list the sites with "sites ls"'
-      : `pass an address of that named pin: ${escapeForTerminal(addresses.join(', '))}`
-  throw new ClientError('', `no site is published at ${quoted(text)}. Fix: ${fix}`)
-}
-
-/** The site of a removed account is not listed, but its record stays until an administrator removes it. */
-async function removeStopped(client: Session['client'], text: string, group: string): Promise<Site | undefined> {
-  for (const address of [{ subdomain: text }, { host: text }])
-    try {
-      return await client.removeSite(address, { group })
-    } catch (err) {
-      if (!(err instanceof RestError && (err.code === 'SITE_NOT_FOUND' || err.code === 'BAD_REQUEST'))) throw err
-    }
-  return undefined
-}
-
 export class SitesRm extends BaseCommand {
   static override summary = 'Take sites and links offline, and keep their pins'
   static override description = `
-An address is a URL from "sites ls", the subdomain or host name of a site, or the
-name or CID of a link. An administrator also takes back a granted host this way.
+The name of your site ends all of its addresses. A URL from "sites ls", a
+subdomain or a host name ends only that one, and the name or CID of a link ends
+the link. An administrator also takes back a granted host this way.
 The content stays pinned, and a gateway that serves all pins still serves its CID.`
-  static override argsUsage = '<address>...'
+  static override argsUsage = '<name|address>...'
+  static override flags = {
+    address: Flags.boolean({ description: 'End only the given subdomain or host, even if a site has it as its name' }),
+  }
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(SitesRm)
-    const texts = eachArgument(argv, (text) => requiredArgument(text, 'the address of a site: "sites ls" lists them'))
+    const texts = eachArgument(argv, (text) =>
+      requiredArgument(text, 'the name or address of a site: "sites ls" lists them'),
+    )
     const session = await this.session(flags)
     const { client, out } = session
     const [gateway, all] = await requireGateway(Promise.all([client.gateway(), client.sites()]))
+    const account = (await session.caller())?.account?.name ?? ADMIN_ACCOUNT
+    const removal = new SiteRemoval(client, { gateway, all, account, isAddressOnly: flags.address })
     const removed = (site: Site) => out.value(site, codec, () => `Removed ${addressText(site)}`)
     // All arguments are checked before the first site that is served is removed.
     const listed: string[] = []
     const links = new Map<string, readonly Share[]>()
     let shares: readonly Share[] | undefined
-    const group = crypto.randomUUID()
-    for (const text of texts)
-      try {
-        siteAt(text, all, gateway)
+    for (const text of texts) {
+      if (removal.find(text).length > 0) {
         listed.push(text)
-      } catch (err) {
-        shares ??= await sharesIfAny(session)
-        const found = sharesAt(text, shares)
-        if (found.length > 0) {
-          links.set(text, ownShares(text, found, (await session.caller())?.account?.name ?? ADMIN_ACCOUNT))
-          listed.push(text)
-          continue
-        }
-        const stopped = await removeStopped(client, text, group)
-        if (stopped === undefined) throw err
-        removed(stopped)
+        continue
       }
+      shares ??= await sharesIfAny(session)
+      const found = sharesAt(text, shares)
+      if (found.length === 0) removed(await removal.removeUnlisted(text))
+      else {
+        links.set(text, ownShares(text, found, account))
+        listed.push(text)
+      }
+    }
     await this.forEach(listed, async (text) => {
       if (!links.has(text)) {
-        removed(await client.removeSite(siteAt(text, all, gateway), { group }))
+        for await (const site of removal.remove(text)) removed(site)
         shares ??= await sharesIfAny(session)
         for (const { cid } of shares.filter(({ name }) => name === text))
           note(`warning: a link with this name still works. To end it, run "sites rm ${escapeForTerminal(cid)}"`)
@@ -264,6 +232,8 @@ The content stays pinned, and a gateway that serves all pins still serves its CI
         out.value(share, shareCodec, ({ name, cid }) => `Stopped sharing ${name || cid}`)
       }
     })
+    for (const site of removal.remaining())
+      note(`${quoted(site.name ?? '')} is still served at ${escapeForTerminal(addressText(site))}`)
   }
 }
 

@@ -20,6 +20,10 @@ export function accountSites(requests: AccountRequests): AccountHandlers['sites'
       await requests.ready(options)
       return sites().set(wanted, options)
     },
+    async stop(name, options = {}) {
+      await requests.ready(options)
+      return sites().stop(name, options)
+    },
     async remove(address, options = {}) {
       await requests.ready(options)
       return sites().remove(address, options)

@@ -43,6 +43,23 @@ async function setUp() {
 }
 
 describe('a site', () => {
+  it("is stopped at all of its addresses by its name, and another owner's is not", async () => {
+    const { cluster } = await setUp()
+    const alice = await account(cluster, 'alice')
+    await cluster.sites.grant('alice.example.org', 'alice')
+    for (const wanted of [{}, { host }, { name: 'other' }]) await cluster.sites.set({ name: 'blog', ...wanted })
+    for (const wanted of [{}, { host: 'alice.example.org' }]) await alice.sites.set({ name: 'blog', ...wanted })
+    const left = async () => (await cluster.sites.list()).map((site) => `${site.host ?? site.subdomain} ${site.name}`)
+
+    await expect(alice.sites.stop('blog', { account: ADMIN_ACCOUNT })).rejects.toEqual(refusal('SITE_NOT_FOUND'))
+    expect(await cluster.sites.stop('blog')).toMatchObject([{ host }, BLOG])
+    expect(await left()).toEqual(['alice.example.org blog', 'blog.alice blog', 'other other'])
+    expect(await alice.sites.stop('blog')).toHaveLength(2)
+    expect(await left()).toEqual(['alice.example.org undefined', 'other other'])
+    await alice.sites.set({ name: 'blog' })
+    expect(await cluster.sites.stop('blog', { account: 'alice' })).toMatchObject([{ subdomain: 'blog.alice' }])
+  })
+
   it('serves only what was published, and its newest version that is replicated', async () => {
     const { cluster, ipfs, served, deploy, admin } = await setUp()
     expect(await cluster.sites.set({ name: 'blog', host })).toEqual({

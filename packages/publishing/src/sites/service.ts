@@ -13,12 +13,14 @@ import {
   type StateReader,
   type WantedSite,
 } from '@cluster/interface'
+import { asOperation } from '@cluster/peer-kit'
 import { type Accounts, requestsFor } from '../accounts.ts'
 import { assertPublishable, type PublishDeps } from '../check/check.ts'
 import {
   type GatewayRecord,
   listRecords,
   type RecordDeps,
+  type RemoveOptions,
   readRecord,
   recordCid,
   removeRecord,
@@ -48,6 +50,7 @@ export type SiteDeps = RecordDeps &
   PublishDeps & { readonly state: StateReader; readonly accounts: Accounts; readonly accessClock: Pick<Clock, 'now'> }
 
 type SetOptions = Parameters<SiteApi['set']>[1]
+type StopOptions = Parameters<SiteApi['stop']>[1]
 
 const cidOf = (address: SiteAddress): CidText => recordCid('site', keyOf(address))
 const refused = (address: SiteAddress, why: string) => new ClusterError('HOST_REFUSED', { host: textOf(address), why })
@@ -60,6 +63,7 @@ export class SiteService {
     link: (cid, options) => this.#link(cid, options),
     set: (wanted, options) => this.#set(ADMIN_ACCOUNT, wanted, options),
     remove: (address, options) => this.#remove(undefined, address, options),
+    stop: (name, options) => this.#stop(undefined, name, options),
     grant: (host, account, options) => this.#grant(host, account, options),
   }
   readonly #deps: SiteDeps
@@ -85,6 +89,7 @@ export class SiteService {
       },
       set: (wanted, options) => this.#set(account, wanted, options),
       remove: (address, options) => this.#remove(account, address, options),
+      stop: (name, options) => this.#stop(account, name, options),
     }
   }
 
@@ -157,9 +162,37 @@ export class SiteService {
       await assertPublishable(this.#deps, version, { ...options, account, allowsHidden })
   }
 
+  /** Removes all addresses of a named pin, as one operation. If that is interrupted, a repetition removes the rest. */
+  async #stop(caller: string | undefined, name: string, given: StopOptions = {}): Promise<readonly Site[]> {
+    const { account = caller ?? ADMIN_ACCOUNT, ...others } = given
+    const options = asOperation(this.#deps, 'unpin', others)
+    await this.#begin(options)
+    const removed: Site[] = []
+    for (const site of await this.#list(caller ?? account, options)) {
+      const isOfSite = (binding: Pick<SiteBinding, 'account' | 'name'>) =>
+        binding.account === account && binding.name === name
+      const gone = isOfSite(site) && (await this.#removeAt(caller, normalized(site), options, isOfSite))
+      if (gone) removed.push(gone)
+    }
+    if (removed.length > 0) return removed
+    throw new ClusterError('SITE_NOT_FOUND', { host: `any address of ${JSON.stringify(name)}` })
+  }
+
   async #remove(account: string | undefined, given: SiteAddress, options: ChangeOptions = {}): Promise<Site> {
     await this.#begin(options)
     const address = normalized(given)
+    const removed = await this.#removeAt(account, address, options)
+    if (removed === undefined) throw new ClusterError('SITE_NOT_FOUND', { host: textOf(address) })
+    return removed
+  }
+
+  /** Returns undefined unless the account has the address, and its binding `isWanted`. An account keeps its host. */
+  async #removeAt(
+    account: string | undefined,
+    address: SiteAddress,
+    options: RemoveOptions,
+    isWanted: (binding: SiteBinding) => boolean = () => true,
+  ): Promise<Site | undefined> {
     const isOwn = (stored: GatewayRecord | undefined) => {
       const binding = currentBinding(this.#accounts, stored)
       return binding?.account === account && binding?.name !== undefined
@@ -170,17 +203,17 @@ export class SiteService {
         this.#deps,
         cidOf(address),
         options,
-        (stored) => account === undefined || isOwn(stored),
+        (stored) => (account === undefined || isOwn(stored)) && isWanted(bindingOf(stored)),
       )
     else {
       const keepGrant = (stored: GatewayRecord | undefined) => {
-        if (stored === undefined || !isOwn(stored)) return undefined
+        if (stored === undefined || !isOwn(stored) || !isWanted(bindingOf(stored))) return undefined
         removed = stored
         return entryOf(address, { ...bindingOf(stored), name: undefined })
       }
       await writeRecord(this.#deps, { kind: 'site', key: keyOf(address) }, keepGrant, options)
     }
-    if (removed === undefined) throw new ClusterError('SITE_NOT_FOUND', { host: textOf(address) })
+    if (removed === undefined) return undefined
     const { account: owner, name } = bindingOf(removed)
     return { ...address, account: owner, ...(name !== undefined && { name }) }
   }
@@ -247,5 +280,5 @@ function assertMayPublish(address: SiteAddress, { account, name }: SiteBinding, 
 
 function inUse(address: SiteAddress, { account, name }: SiteBinding): string {
   const use = name === undefined ? 'it has been given to' : `it serves the named pin ${JSON.stringify(name)} of`
-  return `${use} the account ${account}. To free it, run \`ipfs-cluster-ctl sites rm ${textOf(address)}\``
+  return `${use} the account ${account}. To free it, run \`ipfs-cluster-ctl sites rm ${textOf(address)} --address\``
 }

@@ -8,7 +8,7 @@ export interface GatewayCalls {
   shares(options?: { readonly cid?: CidText | undefined } & CallOptions): Promise<readonly Share[]>
   /** Publishes a named pin, which need not exist yet. The site serves its newest version that is replicated. */
   setSite(site: WantedSite, options?: { readonly isDryRun?: boolean | undefined } & CallOptions): Promise<Site>
-  /** Stops serving a site, and keeps its named pin. */
+  /** Stops serving a site at one address, and keeps its named pin. `stopSite` ends all of its addresses. */
   removeSite(address: SiteAddress | Site, options?: RemovalOptions): Promise<Site>
 
   /** Imports a list in the compact denylist format, in place of any list with this name. */

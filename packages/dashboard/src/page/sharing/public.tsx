@@ -50,6 +50,37 @@ const Row = ({ item: { account, cid, expiresAt }, title, kind, children, onStop 
 
 const addressOf = (site: Site): string => site.host ?? site.subdomain
 
+interface StopSiteProps {
+  readonly site: Site
+  readonly sites: readonly Site[]
+  readonly onStopped: () => void
+  readonly onClose: () => void
+}
+
+/** Ends all addresses of a site, unless the user chooses only that of the row. */
+const StopSite = ({ site, sites, onStopped, onClose }: StopSiteProps) => {
+  const [isOnly, setOnly] = useState(false)
+  const { account, name = '' } = site
+  const all = sites.filter((each) => each.account === account && each.name === name)
+  return (
+    <FormDialog
+      title={shareTexts.stopOne(name)}
+      action={shareTexts.stop}
+      kind="danger"
+      run={() => (isOnly ? server.removeSite(site) : server.stopSite(name, { account })).then(onStopped)}
+      onClose={onClose}
+    >
+      <p>{t.siteStopText((isOnly ? [site] : all).map(addressOf))}</p>
+      {all.length > 1 && (
+        <label class="tick">
+          <input type="checkbox" checked={isOnly} onChange={({ currentTarget }) => setOnly(currentTarget.checked)} />
+          {t.onlyAddress(addressOf(site))}
+        </label>
+      )}
+    </FormDialog>
+  )
+}
+
 /** Everything that the gateway serves: the sites, and the content that is published by its CID. */
 export const PublicPage = () => {
   const { value, error, refresh } = useFollowed(
@@ -100,15 +131,7 @@ export const PublicPage = () => {
         )}
       </section>
       {stopping && (
-        <FormDialog
-          title={shareTexts.stopOne(stopping.name ?? '')}
-          action={shareTexts.stop}
-          kind="danger"
-          run={() => server.removeSite(stopping).then(refresh)}
-          onClose={() => setStopping(undefined)}
-        >
-          <p>{t.siteStopText(addressOf(stopping))}</p>
-        </FormDialog>
+        <StopSite site={stopping} sites={sites} onStopped={refresh} onClose={() => setStopping(undefined)} />
       )}
     </>
   )

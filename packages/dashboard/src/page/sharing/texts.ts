@@ -33,6 +33,8 @@ export const shareTexts = {
     site: 'Site',
     link: 'Link',
     noVersion: 'No version is pinned',
-    siteStopText: (address: string) => `${address} goes offline. Its versions stay pinned.`,
+    siteStopText: (addresses: readonly string[]) =>
+      `${addresses.join(', ')} ${addresses.length === 1 ? 'goes' : 'go'} offline. Its versions stay pinned.`,
+    onlyAddress: (address: string) => `Stop only ${address}`,
   },
 } as const

@@ -112,6 +112,8 @@ const LISTING = option.custom(
 )
 const HIDDEN = option.boolean('hidden', 'allowsHidden', 'also publish the hidden entries of the versions')
 const SUBDOMAIN = option.string('subdomain', 'subdomain', 'the subdomain, such as blog or blog.alice')
+const SITE_NAME = option.string('name', 'name', 'the named pin; required')
+const SITE_OWNER = option.string('account', 'account', "its account; the default is the caller's")
 const ACCOUNT = option.string('account', 'account', 'the account that may use the host; required')
 const PATH = option.string('path', 'path', 'a CID, /ipfs/CID/path, /ipns/HOST/path or a URL; required')
 const REASON = option.string('reason', 'reason', 'a note that only administrators see')
@@ -167,13 +169,21 @@ export const GATEWAY_OPERATIONS = {
   removeSite: operation(
     'DELETE /sites',
     'pin and unpin',
-    'Stop serving the site at a host or subdomain. Its named pin stays.',
+    'Stop serving a site at one host or subdomain. Its other addresses and its named pin stay.',
     one(site),
     {
       query: [HOST, SUBDOMAIN, GROUP],
       handler: 'sites.remove',
       signature: signature<(address: SiteAddress, options?: ChangeOptions) => Promise<Site>>(),
     },
+  ),
+  /** Throws SITE_NOT_FOUND. */
+  stopSite: operation(
+    'DELETE /sites/all',
+    'pin and unpin',
+    'Stop serving a named pin at all of its hosts and subdomains, and list those. The named pin stays.',
+    one(siteList),
+    { query: [argument(SITE_NAME), SITE_OWNER, GROUP], handler: 'sites.stop' },
   ),
   grantHost: operation('POST /sites/grants', 'admin', 'Let an account publish under a host name.', one(site), {
     query: [argument(HOST), argument(ACCOUNT)],
