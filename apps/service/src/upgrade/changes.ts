@@ -16,6 +16,8 @@ import { fullKubo } from './full-kubo.ts'
 import { keptVersions } from './kept-versions.ts'
 import { privateCluster } from './private-cluster.ts'
 import { removedPeers } from './removed-peers.ts'
+import { returningGateway } from './returning-gateway.ts'
+import { siteNames } from './site-names.ts'
 import { twoPeers } from './two-peers.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
@@ -45,6 +47,8 @@ const CHANGES: readonly Change[] = [
   { release: '3.0.0', check: privateCluster },
   { release: '3.0.0', check: secretOnClusterPort },
   { release: '3.0.0', check: twoPeers },
+  { release: '3.0.0', check: returningGateway },
+  { release: '3.0.0', check: siteNames },
 ]
 
 /** Warns of the changes that affect a peer, since the release that last used its data. */
