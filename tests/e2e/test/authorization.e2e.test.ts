@@ -471,6 +471,8 @@ describe('the same request works', () => {
   it.each(CASES.filter(({ access }) => access !== 'admin'))('for the owner: $title', async (route) => {
     const target = route.isRead ? victim : await newTarget()
     const owner = adminOf(peer, 'victim')
+    // The sites of all targets share one name, so this route gets a site of its own.
+    if (route.title.endsWith('/sites/all')) await owner.setSite({ name: target.name })
     const owned = async () => [
       (await owner.requests({ limit: 1_000 })).requests.map(({ id, metadata }) => [id, metadata]),
       (await owner.sites()).map(({ host, name }) => [host, name]),
