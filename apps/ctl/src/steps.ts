@@ -5,6 +5,7 @@ import { EXIT, SilentExit } from './client-error.ts'
 import { escapeForTerminal } from './format/escape.ts'
 import {
   adviceLines,
+  endedLines,
   linkLines,
   NAMED,
   NOT_RECORDED,
@@ -48,6 +49,8 @@ export class Tally {
   stillNamed = 0
   /** Number of shares, sites and takedowns that were left as they are. */
   links = 0
+  /** Number of tokens, accounts and links that a restore has not revived. */
+  ended: number | undefined
   hasChanged = false
 
   /** The steps that leave an undo unfulfilled. Links count only if nothing else has changed. */
@@ -69,6 +72,7 @@ export class Tally {
     this.operation ??= operation
     this.isUndoable ||= change === 'change' || change === 'remove'
     if (error !== '') this.counts.failed++
+    else if (step.staysEnded !== undefined) this.ended = (this.ended ?? 0) + 1
     else if (kind !== undefined) {
       this.records[kind] ??= { add: 0, change: 0, remove: 0, keep: 0 }
       this.records[kind][change]++
@@ -92,13 +96,14 @@ function beforeSignal(report: () => void): Disposable {
   return { [Symbol.dispose]: stop }
 }
 
-/** Prints each note about a link once. In a dry run, all versions of a name have the same. */
+/** Prints each note once. In a dry run, all versions of a name have the same. */
 function notePrinter(isDryRun: boolean): (step: RestoredPin) => void {
   const printed = new Set<string>()
-  return ({ linkNote, error }) => {
-    if (linkNote === undefined || error !== '' || printed.has(linkNote)) return
-    printed.add(linkNote)
-    process.stderr.write(`${isDryRun ? 'dry run: ' : ''}${escapeForTerminal(linkNote)}\n`)
+  return ({ linkNote, staysEnded, error }) => {
+    const note = linkNote ?? staysEnded
+    if (note === undefined || error !== '' || printed.has(note)) return
+    printed.add(note)
+    process.stderr.write(`${isDryRun ? 'dry run: ' : ''}${escapeForTerminal(note)}\n`)
   }
 }
 
@@ -159,7 +164,7 @@ export async function printSteps(
   if (tally.unheld > 0) process.stderr.write(`${unheldWarning(tally.unheld, isAccount)}\n`)
   if (tally.stillRequested > 0) process.stderr.write(`${stillRequestedWarning(tally.stillRequested)}\n`)
   if (tally.stillNamed > 0) process.stderr.write(`${stillNamedWarning(tally.stillNamed)}\n`)
-  if (out.isJson) out.json(JSON.stringify({ ...counts, ...records, operation }))
+  if (out.isJson) out.json(JSON.stringify({ ...counts, ...records, ended: tally.ended, operation }))
   else
     out.line(
       [
@@ -170,6 +175,7 @@ export async function printSteps(
         ...recordLines(tally, isDryRun),
         ...adviceLines(counts),
         ...linkLines(tally.links),
+        ...endedLines(tally.ended),
         ...(operation ? [undoHint(operation)] : []),
       ].join('\n'),
     )

@@ -98,9 +98,11 @@ it('keeps a site only if the backup gives it no other version', async () => {
   const { restore, peer, session } = stoppedPeer()
   const state = async () => (await Array.fromAsync(storedStateOf(await peer(), session.logger).lines())).join('')
   const lines = (cid: string, ...pins: object[]) =>
-    [{ request: { ...VERSION, id: (cid === A ? 'a' : 'b').repeat(32), cid }, allocations: [] }, ...pins].map(
-      (value) => `${JSON.stringify(value)}\n`,
-    )
+    [
+      { request: { ...VERSION, id: (cid === A ? 'a' : 'b').repeat(32), cid }, allocations: [] },
+      ...pins,
+      { cid: B },
+    ].map((value) => `${JSON.stringify(value)}\n`)
   const site = {
     cid: SITE,
     name: 'site blog',

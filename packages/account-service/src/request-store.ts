@@ -173,7 +173,8 @@ async function restore(deps: AccountDeps, step: Step, options: StepOptions & { i
     operation,
     ...(entry && { displaces }),
   }
-  report({ ...(isUnderReplicated && { isUnderReplicated }), ...(await keepOffSites(deps, request, options)) })
+  const link = step.wasServed ? {} : await keepOffSites(deps, request, options)
+  report({ ...(isUnderReplicated && { isUnderReplicated }), ...link })
   if (!isStored) report({ change: renamed === undefined ? 'add' : 'change' })
   if (renamed === undefined) return { commands: [put] }
   return { commands: [startRename(tables, renamed, put)], followUp: finishRename(renamed, put, operation) }

@@ -40,7 +40,11 @@ export const accountRecords = (deps: AccountDeps): AccountRecords => ({
     if (record === undefined || 'command' in record) return record && { commands: [record.command] }
     const { line } = record
     if (ifMissing && isStored(tables, line)) return void options.report({ change: 'keep' })
-    if ('token' in line) return { commands: [restoreCommandOf(line)] }
+    if ('token' in line) {
+      // The log accepts a revoked token without its account, but the next restore would take that account for removed.
+      if (record.needsAccount && !options.isDryRun) deps.store.account(line.token.account)
+      return { commands: [restoreCommandOf(line)] }
+    }
     assertMayEnable(tables, options)
     return { commands: [{ type: 'account', account: line.account, isRestore: true, operation: options.operation }] }
   },
@@ -107,7 +111,7 @@ function stepsOfLine({ store }: AccountDeps, line: RecordLine, generation: numbe
     change: isStored(tables, line) ? 'change' : 'add',
     pin: pinOf('', { name }),
     what: phase.slice(0, -1),
-    record: { phase, line: wanted },
+    record: { phase, line: wanted, needsAccount: generation !== undefined },
     error,
   })
   if ('token' in line) {

@@ -38,7 +38,6 @@ export {
 } from '@cluster/consensus-raft'
 export { divergedError } from '@cluster/interface'
 export type { ClusterSettings } from '@cluster/peer-kit'
-export { withLinkOf } from '@cluster/peer-kit'
 export type { RemotePeers } from '@cluster/peer-kit/rpc'
 export { createRemotePeers, type PeerMethods, peerHandlers, peerMethods } from '@cluster/peer-kit/rpc'
 export {
@@ -68,6 +67,19 @@ export {
   trackerSection,
 } from '@cluster/replica'
 export { withMethods } from '@cluster/runtime'
+export {
+  copyOfBackup,
+  digestOf,
+  Endings,
+  type Line,
+  lineOfRecord,
+  linesOfBackup,
+  type PinsetCopy,
+  recordOfLine,
+  type StoredBackup,
+  timeOfFile,
+  witnessesOf,
+} from './claims/endings/index.ts'
 export {
   type DiskConfig,
   diskConfig,

@@ -12,6 +12,47 @@ export interface BackupTrailer {
   readonly sha256: string
 }
 
+/** A pinset backup that a peer has written by itself. */
+export interface PinsetBackup extends Omit<BackupTrailer, 'format'> {
+  readonly format: number
+  /** The path on the peer's machine. */
+  readonly file: string
+  /** The peer has lost a pinset, and this file alone names some of its content. */
+  readonly isUnrestored: boolean
+}
+
+type LogPosition = Pick<BackupTrailer, 'cluster' | 'index'>
+
+/** False for the trailer of `state export --backup`, which stands for no point in a log. */
+export const isPointInLog = ({ cluster, index }: LogPosition): boolean => cluster !== null || index > 0
+
+/** Whether `copy` is of the log of `earlier`, and not behind it. Logs without an ID cannot be told apart. */
+export const isLaterInLog = (copy: LogPosition, earlier: LogPosition): boolean =>
+  isPointInLog(earlier) && copy.cluster === earlier.cluster && copy.index >= earlier.index
+
+/**
+ * A warning for each log of which a peer has a newer pinset backup, with other content than the file that it is about to
+ * restore. The empty backups that follow a loss do not count. Without `file`, any backup may be newer.
+ */
+export function newerBackupWarnings(
+  backups: readonly PinsetBackup[],
+  given?: LogPosition & Pick<BackupTrailer, 'time' | 'sha256'>,
+): readonly string[] {
+  const file = given ?? { cluster: null, index: 0, time: new Date(0).toISOString(), sha256: '' }
+  const what = given ? 'a newer pinset backup' : 'a pinset backup that may be newer'
+  const isOfLog = ({ cluster }: LogPosition) => cluster !== null && cluster === file.cluster
+  const isNewer = (backup: PinsetBackup) =>
+    isOfLog(backup) ? backup.index > file.index : Date.parse(backup.time) > Date.parse(file.time)
+  const isEmpty = (backup: PinsetBackup) =>
+    backup.pins === 0 && backup.format === BACKUP_FORMAT && !isLaterInLog(backup, file)
+  const newer = backups.filter((backup) => isNewer(backup) && !isEmpty(backup))
+  // The file of a lost pinset is named too if a later log, which has no ID either, has newer ones.
+  return [...Map.groupBy(newer, ({ cluster, isUnrestored }) => cluster ?? isUnrestored).values()]
+    .map((ofLog) => ofLog.reduce((a, b) => (Date.parse(b.time) > Date.parse(a.time) ? b : a)))
+    .filter(({ sha256 }) => sha256 !== file.sha256)
+    .map(({ file, time }) => `warning: the peer has ${what}, of ${time}: ${file}`)
+}
+
 export const BACKUP_FORMAT = 1
 /** Only a backup with accounts has this format, so that releases before 1.0.0 (format 3) can read all others. */
 export const BACKUP_FORMAT_WITH_ACCOUNTS = 2

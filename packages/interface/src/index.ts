@@ -112,6 +112,10 @@ export {
   type BulkOptions,
   backupTrailerOf,
   isAccountLine,
+  isLaterInLog,
+  isPointInLog,
+  newerBackupWarnings,
+  type PinsetBackup,
   type RestoreOptions,
 } from './backup.ts'
 export {

@@ -239,6 +239,7 @@ export const busyCluster = async (): Promise<BusyCluster> => {
     invitations: async () => ({ invitations: [INVITATION], unreachable: [OTHER] }),
     revokeInvitation: async () => ({ ...INVITATION, state: 'revoked' }),
     reloadConfig: async () => ({ changed: [{ key: 'a.b', what: '"x"' }], restart: [] }),
+    pinsetBackups: async () => [{ ...FACTS, file: '/data/backups/pins-20261220T100000Z.backup', isUnrestored: false }],
     async *backup() {
       yield BACKUP
     },

@@ -1,5 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import { type BackupTrailer, errorText, type RestoreOptions } from '@cluster/interface'
+import { type BackupTrailer, errorText, newerBackupWarnings, type RestoreOptions } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import type { Rereadable } from '@cluster/runtime/rereadable'
 import { ClientError } from '../client-error.ts'
@@ -23,7 +23,7 @@ import { BaseCommand } from './base-command.ts'
 const MAX_LISTED = 10
 
 /** The `what` of the pins in a backup that a restore does not add. */
-const LEFT_OUT: readonly string[] = ['expired', 'a site', 'a takedown']
+const LEFT_OUT = /^(expired|a site|a takedown|a link|.*, removed here)$/
 
 const PINS_ONLY =
   'A backup has pins, not content: the peers must still have it, or fetch it. "health" shows whether they do'
@@ -34,9 +34,10 @@ export class Restore extends BaseCommand {
 This command reads the output of "ipfs-cluster-ctl backup" from a file, a pipe, or
 standard input ("-"), and verifies it completely first. Missing pins are added. A pin
 that exists keeps its name and metadata, and gets the later expiry and the higher
-replication. Accounts, tokens and pin requests are restored too. Revoked tokens stay
-revoked. Shares, sites and takedowns stay as they are, except in a new cluster, which
-gets those of the backup. No version is added to a site.
+replication. Accounts, tokens and pin requests are restored too. Shares, sites and
+takedowns stay as they are, except in a new cluster, which gets those of the backup.
+No version is added to a site. What the peer knows to be revoked, suspended, removed
+or stopped, from its state or its own pinset backups, stays so.
 
 Pins that are not in the backup are kept, unless --remove is given. On a terminal, the
 command then shows the plan and asks for confirmation. "ipfs-cluster-ctl undo" restores
@@ -92,6 +93,7 @@ content is replicated, except for pins that have expired or that --merge leaves 
     // Check the whole backup before sending it. The questions below need its trailer.
     const trailer = await checkBackup(input.read(), input.name).catch(unreadable)
     if (!flags.merge) await warnIfOtherCluster(client, trailer)
+    await warnOfNewerBackups(client, trailer)
     const isDryRun = flags['dry-run']
     const options: RestoreOptions = {
       isDryRun,
@@ -110,7 +112,7 @@ content is replicated, except for pins that have expired or that --merge leaves 
       async function* steps() {
         for await (const step of client.restore(input.read(), { ...options, maxRemovals })) {
           hasAdded ||= step.change === 'add' && step.error === ''
-          if (waits && step.change === 'keep' && (flags.merge ? step.what !== '' : LEFT_OUT.includes(step.what)))
+          if (waits && step.change === 'keep' && (flags.merge ? step.what !== '' : LEFT_OUT.test(step.what)))
             skipped.add(step.cid)
           yield step
         }
@@ -132,6 +134,15 @@ content is replicated, except for pins that have expired or that --merge leaves 
 
 function unreadable(err: unknown): never {
   throw new ClientError('reading the backup', errorText(err))
+}
+
+async function warnOfNewerBackups(client: RestClient, trailer: BackupTrailer): Promise<void> {
+  const backups = await Array.fromAsync(client.pinsetBackups()).catch((err: unknown) => {
+    // Go peers and those of 2.0.0 lack the route.
+    if (isUnknownRoute(err)) return []
+    throw err
+  })
+  for (const warning of newerBackupWarnings(backups, trailer)) process.stderr.write(`${escapeForTerminal(warning)}\n`)
 }
 
 async function warnIfOtherCluster(client: RestClient, trailer: BackupTrailer): Promise<void> {

@@ -107,6 +107,9 @@ export const linkLines = (count: number): readonly string[] =>
     `Shares, sites and takedowns stay as they are, like the default replication, although ${count} differed. To change them, use "publish", "sites", "denylist" or "replication set".`,
   )
 
+export const endedLines = (count = 0): readonly string[] =>
+  ifAny(count, `Tokens, accounts and links that have ended since the backup, and stay so: ${count}`)
+
 export const NOT_RECORDED =
   'warning: the contacted peer or the leader keeps no history, so there is no undo, and unpinned content can be garbage-collected immediately'
 

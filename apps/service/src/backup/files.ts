@@ -1,9 +1,10 @@
 /** The files in a peer's backup directory (docs/reference/backups.md#scheduled-pinset-backups). */
 
 import { createReadStream } from 'node:fs'
-import { readdir } from 'node:fs/promises'
+import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type BackupTrailer, isClusterError } from '@cluster/interface'
+import type { StoredBackup } from '@cluster/core'
+import { type BackupTrailer, backupTrailerOf, isClusterError, type Logger } from '@cluster/interface'
 import { checkBackup } from '@cluster/runtime/backup'
 import { fromDisk, isMissing } from '@cluster/runtime/files'
 
@@ -51,6 +52,37 @@ export const lastTimeIn = ({ all }: Listing, now: number): number | undefined =>
     .filter((name) => !isInterim(name))
     .map(timeOf)
     .find((ms) => ms <= now)
+
+/** Far more than a trailer needs. */
+const TAIL_BYTES = 4096
+
+/** Reads only the end of the file, and so verifies nothing. Undefined if that is no trailer, or cannot be read. */
+export async function trailerOf(file: string): Promise<BackupTrailer | undefined> {
+  try {
+    await using handle = await open(file)
+    const position = Math.max(0, (await handle.stat()).size - TAIL_BYTES)
+    const { buffer, bytesRead } = await handle.read({ buffer: Buffer.alloc(TAIL_BYTES), position })
+    return backupTrailerOf(JSON.parse(buffer.toString('utf8', 0, bytesRead).trimEnd().split('\n').at(-1) ?? ''))
+  } catch {
+    return undefined
+  }
+}
+
+/** The backups that a restore can learn from, newest first. A failed disk may be its reason, so this never rejects. */
+export async function storedBackups(folder: string, logger: Logger): Promise<readonly StoredBackup[]> {
+  const listing = await listBackups(folder).catch((err: unknown) =>
+    logger.warn('a restore ignores the unreadable pinset backups', { folder, err }),
+  )
+  const backups: StoredBackup[] = []
+  for (const name of listing?.all ?? []) {
+    const file = join(folder, name)
+    const trailer = await trailerOf(file)
+    const isUnrestored = listing?.unrestored.includes(name) === true
+    if (trailer === undefined) logger.warn('a restore ignores an unreadable pinset backup', { file })
+    else backups.push({ ...trailer, file, isUnrestored, read: () => createReadStream(file) })
+  }
+  return backups
+}
 
 export interface GoodBackup {
   readonly file: string

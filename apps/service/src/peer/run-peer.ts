@@ -10,6 +10,7 @@ import { Semaphore, Stops, systemRandom } from '@cluster/runtime'
 import { startWebhooks, type Webhooks } from '@cluster/webhooks'
 import pjson from '../../package.json' with { type: 'json' }
 import { restoreAdvice } from '../backup/advice.ts'
+import { storedBackups } from '../backup/files.ts'
 import { ScheduledBackups } from '../backup/scheduled.ts'
 import { backupSettingsOf } from '../backup/section.ts'
 import { modeOf } from '../config/consensus.ts'
@@ -168,6 +169,7 @@ async function startDaemonPeer(
     ...(options.isInvited && { isInvited: options.isInvited }),
     ...(config.cluster.secret && { secretId: secretFingerprint(config.cluster.secret) }),
     healthFacts: (replication) => facts.health(replication),
+    pinsetBackups: () => storedBackups((live?.config ?? config).cluster.backup_folder, logger.child('cluster')),
     requiresCredentials: early.accounts.requiresCredentials,
     onCredentialsRequired: early.requireCredentials,
     hasNewData: await hasNewData(modeOf(config).folder),

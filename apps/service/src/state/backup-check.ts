@@ -1,8 +1,8 @@
 // biome-ignore-all lint/style/noRestrictedImports: reads backups
 
-import { type BackupLine, isPrivate, type PrivateContent, parseBackupLine } from '@cluster/accounts'
-import { accountLineOf, decodePinRecord, encodePinRecord } from '@cluster/core'
-import { ClusterError, ownPinOf, type Pin, PUBLIC_BACKUPS, pinOf } from '@cluster/interface'
+import { isPrivate, type PrivateContent } from '@cluster/accounts'
+import { encodePinRecord, type Line, lineOfRecord } from '@cluster/core'
+import { ClusterError, ownPinOf, PUBLIC_BACKUPS, pinOf } from '@cluster/interface'
 import { servesStrangers } from '../config/ipfs-network.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 
@@ -12,7 +12,7 @@ const { cid, name } = PUBLIC_BACKUPS
 const FIX =
   'use a peer with an embedded node (`init --ipfs embedded`) whose `network` is private or fetching, or set ipfs_connector.ipfshttp.private_swarm if Kubo is in a private swarm. To accept that anyone who learns its CID can read a backup, add --allow-public-backups'
 
-function privateContentOf(line: BackupLine | { readonly pin: Pin }): PrivateContent | undefined {
+function privateContentOf(line: Line): PrivateContent | undefined {
   const claim = 'pin' in line ? line.pin : 'request' in line ? line.request : undefined
   if (claim === undefined || !isPrivate(claim)) return undefined
   return 'entry' in claim ? 'buckets' : 'backups'
@@ -28,8 +28,7 @@ export async function* checkingBackups(records: Records, config: ServiceConfig, 
   let isAccepted = false
   for await (const chunk of records) {
     for (const record of chunk) {
-      const value = accountLineOf(record)
-      const line = value === undefined ? { pin: decodePinRecord(record) } : parseBackupLine(value)
+      const line = lineOfRecord(record)
       content ??= privateContentOf(line)
       isAccepted ||= 'pin' in line && line.pin.cid === cid && ownPinOf(line.pin) !== undefined
     }

@@ -1,14 +1,16 @@
-import { open } from 'node:fs/promises'
-import type { Readable, Writable } from 'node:stream'
-import { ClusterError, errorText } from '@cluster/interface'
+import { Readable, type Writable } from 'node:stream'
+import { errorText, newerBackupWarnings } from '@cluster/interface'
+import { openRereadable } from '@cluster/runtime/rereadable'
 import type { Session } from '../commands/base-command.ts'
 import { during } from '../failure.ts'
 import { Prompt } from '../prompt.ts'
-import { importState } from './import.ts'
+import { applicableEndings, importState, judgeImport } from './import.ts'
+import { copiesOf, endingLines } from './known-endings.ts'
 import { peerIdsIn } from './peer-ids.ts'
 import { withStoppedPeer } from './with-peer.ts'
 
-const READ_BYTES = 512 * 1024
+const QUESTION = 'The pinset (state) of this peer will be replaced. Continue? [y/n]:'
+const IMPORTING = 'importing state'
 
 export interface ImportCommand {
   session: Session
@@ -40,30 +42,31 @@ export async function runImport(command: ImportCommand): Promise<void> {
           (item, err) => `Incorrect Usage: --allocations: "${item}" is not a peer id: ${errorText(err)}`,
         ),
       }
-      const question = 'The pinset (state) of this peer will be replaced. Continue? [y/n]:'
-      if (!session.force && !(await prompt.confirm(question))) return
-      const opened = file === undefined ? undefined : await during('reading import file', () => openFile(file))
-      const input = opened ?? prompt.rest()
-      if (file === undefined) output.write('reading from stdin, Ctrl-D to finish\n')
-      const name = file ?? 'stdin'
-      const request = { peer, input, name, overrides, allowEmpty, allowsPublicBackups, logger }
-      const count = await during('importing state', () => importState(request)).finally(() => opened?.destroy())
+      const print = (lines: readonly string[]) => lines.map((line) => output.write(`${line}\n`))
+      const isConfirmed = async () => session.force || prompt.confirm(QUESTION)
+      const copies = await copiesOf(peer, logger)
+      // The answer comes before the pins, so standard input can be judged only after the question.
+      const isStdin = file === undefined || file === '/dev/stdin'
+      if (isStdin) {
+        if (!session.force) print(newerBackupWarnings(copies.backups))
+        if (!(await isConfirmed())) return
+        output.write('reading from stdin, Ctrl-D to finish\n')
+      }
+      const open = () => openRereadable(isStdin ? '-' : file, () => Readable.from(prompt.rest()))
+      // A new peer reads its input only once, and so need not spool it.
+      await using source = isStdin && copies.all.length === 0 ? undefined : await during('reading import file', open)
+      const judged =
+        source && copies.all.length > 0 ? await during(IMPORTING, () => judgeImport(copies, source)) : undefined
+      if (judged) print([...endingLines(judged.endings), ...judged.warnings])
+      const endings = judged && (await during(IMPORTING, async () => applicableEndings(peer, judged.endings)))
+      if (!isStdin && !(await isConfirmed())) return
+      const [input, name] = source ? [source.read(), source.name] : [prompt.rest(), 'stdin']
+      const request = { peer, input, name, overrides, allowEmpty, allowsPublicBackups, endings, logger }
+      const count = await during(IMPORTING, () => importState(request))
       logger.info(`${count} pins read from ${name}`)
       logger.info('state successfully imported.  Make sure all peers have consistent states')
     })
   } finally {
     await prompt.close()
   }
-}
-
-/** Opens the input file. Call this before changing any state, and call it only once, because the file may be a pipe. */
-async function openFile(file: string): Promise<Readable> {
-  try {
-    const opened = await open(file)
-    if (!(await opened.stat()).isDirectory()) return opened.createReadStream({ highWaterMark: READ_BYTES })
-    await opened.close()
-  } catch (err) {
-    throw new ClusterError('BAD_REQUEST', { why: errorText(err) }, { cause: err })
-  }
-  throw new ClusterError('BAD_REQUEST', { why: `${file} is a directory` })
 }

@@ -1,9 +1,16 @@
 // biome-ignore-all lint/style/noRestrictedImports: reads backups
 
 import type { Readable, Writable } from 'node:stream'
-import { type BackupLine, parseBackupLine } from '@cluster/accounts'
 import { UsageError } from '@cluster/cli'
-import { decodePinRecord, differencesOf, encodePinRecord, importPins, PinTextReader, pinsOfBackup } from '@cluster/core'
+import {
+  decodePinRecord,
+  differencesOf,
+  type Endings,
+  encodePinRecord,
+  importPins,
+  linesOfBackup,
+  PinTextReader,
+} from '@cluster/core'
 import {
   BACKUP_FORMAT_WITH_ACCOUNTS,
   errorText,
@@ -20,7 +27,7 @@ import type { LoadedPeer } from '../daemon/load-peer.ts'
 import { during } from '../failure.ts'
 import { confirm } from '../prompt.ts'
 import { hasAccounts } from '../upgrade/accounts-marker.ts'
-import { CarriedOver } from './carried-over.ts'
+import { amendedRecords, copiesOf, endingLines, judgeFile } from './known-endings.ts'
 import { withRequestFactors } from './request-factors.ts'
 import { type Factors, isSkipped, RestoreNotes, withFactors, withoutExpired } from './restored-pins.ts'
 import { storedStateOf } from './stored-state.ts'
@@ -51,18 +58,26 @@ export async function runRestore(command: RestoreCommand): Promise<void> {
   await using backup = await during('reading the backup', () => openRereadable(file, () => input))
   if (backup.isStdin && !isDryRun && !session.force)
     throw new UsageError('cannot prompt for confirmation while reading the backup from stdin. Fix: add --force')
-  const { pins, time, format } = await during('reading the backup', () => checkBackup(backup.read(), backup.name))
+  const trailer = await during('reading the backup', () => checkBackup(backup.read(), backup.name))
+  const { pins, time, format, sha256 } = trailer
   await withStoppedPeer(session, say, async (peer) => {
-    const carried = new CarriedOver()
-    const summary = await during('reading the backup', () => preview(command, peer, backup, carried))
-    output.write(`the backup of ${time} has ${pins} pins${[...summary, ...carried.notes()].join('\n')}\n`)
+    const copies = await copiesOf(peer, logger)
+    const lines = linesOfBackup(backup.read(), backup.name)
+    const { endings, warnings } = await during('reading the backup', () =>
+      judgeFile(copies, lines, { trailer, sha256 }),
+    )
+    const summary = await during('reading the backup', () => preview(command, peer, backup, endings))
+    output.write(`the backup of ${time} has ${pins} pins${[...summary, ...endingLines(endings)].join('\n')}\n`)
     if (format === BACKUP_FORMAT_WITH_ACCOUNTS || hasAccounts(peer.config)) output.write(`${ACCOUNTS_NOTE}\n`)
+    for (const warning of warnings) output.write(`${warning}\n`)
     if (isDryRun) return
     const question = 'The pinset (state) of this peer will be replaced. Continue? [y/n]:'
     if (!session.force && !(await confirm(input, output, question)))
       throw new UsageError('not confirmed: nothing was restored. In a script, add --force')
     const next = await during('restoring state', () =>
-      storedStateOf(peer, logger, command.allowsPublicBackups).restore(carried.into(recordsOf(backup, factors))),
+      storedStateOf(peer, logger, command.allowsPublicBackups).restore(
+        amendedRecords(endings, recordsOf(backup, factors)),
+      ),
     )
     logger.info(`state restored: ${pins} pins. ${next}`)
   })
@@ -73,24 +88,23 @@ async function preview(
   command: RestoreCommand,
   peer: LoadedPeer,
   backup: Rereadable,
-  carried: CarriedOver,
+  endings: Endings,
 ): Promise<readonly string[]> {
   const { session, isDryRun, factors, output } = command
   const wanted = async function* (notes: RestoreNotes) {
-    const accounts = { parse: parseBackupLine, take: async (lines: readonly BackupLine[]) => carried.see(lines) }
-    for await (const read of pinsOfBackup(backup.read(), backup.name, accounts)) {
+    for await (const lines of linesOfBackup(backup.read(), backup.name)) {
+      const read = lines
+        .flatMap((line) => endings.amended(line) ?? [])
+        .flatMap((line) => ('pin' in line ? line.pin : []))
       const pins = factors === undefined ? read : read.map((pin) => withFactors(pin, factors))
       notes.count(pins)
-      yield pins
-        .filter((pin) => !isSkipped(pin, systemClock.now()) && !carried.decides(pin))
-        .map((pin) => carried.withLink(pin))
+      yield pins.filter((pin) => !isSkipped(pin, systemClock.now()))
     }
   }
   try {
-    await carried.read(currentRecords(peer, session.logger, true))
     const notes = new RestoreNotes(systemClock.now())
     const counts = { added: 0, changed: 0, removed: 0 }
-    for await (const { what, line } of planOf(currentPins(peer, session.logger, carried), wanted(notes))) {
+    for await (const { what, line } of planOf(currentPins(peer, session.logger, endings), wanted(notes))) {
       counts[what]++
       if (isDryRun) output.write(`${line}\n`)
     }
@@ -142,12 +156,13 @@ async function* planOf(now: AsyncIterable<readonly Pin[]>, backup: AsyncIterable
   }
 }
 
-async function* currentRecords(peer: LoadedPeer, logger: Logger, withAccounts: boolean) {
-  const reader = new PinTextReader({ file: 'the current state', withAccounts })
-  for await (const text of storedStateOf(peer, logger).lines()) yield reader.read(Buffer.from(text))
-}
-
-async function* currentPins(peer: LoadedPeer, logger: Logger, carried: CarriedOver): AsyncGenerator<readonly Pin[]> {
-  for await (const records of currentRecords(peer, logger, false))
-    yield records.map((record) => decodePinRecord(record)).filter((pin) => !carried.decides(pin))
+/** Leaves out the sites and takedowns that stay although the backup lacks them. */
+async function* currentPins(peer: LoadedPeer, logger: Logger, endings: Endings): AsyncGenerator<readonly Pin[]> {
+  const staying = new Set(endings.addedRecords().map(({ cid }) => cid))
+  const reader = new PinTextReader({ file: 'the current state' })
+  for await (const text of storedStateOf(peer, logger).lines())
+    yield reader
+      .read(Buffer.from(text))
+      .map((record) => decodePinRecord(record))
+      .filter(({ cid }) => !staying.has(cid))
 }

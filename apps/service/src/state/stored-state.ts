@@ -1,14 +1,14 @@
 import { existsSync, statSync } from 'node:fs'
 import { UsageError } from '@cluster/cli'
 import { initialVoters } from '@cluster/core'
-import { isClusterError, type Logger, type PeerId, type StateReader } from '@cluster/interface'
+import { type BackupTrailer, isClusterError, type Logger, type PeerId, type StateReader } from '@cluster/interface'
 import { type CrdtMode, modeOf, type RaftMode } from '../config/consensus.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import type { Finding } from '../doctor/finding.ts'
 import { checkingBackups } from './backup-check.ts'
 import { cleanCrdtFolder, crdtLines, replaceCrdtState, verifyCrdtState } from './crdt.ts'
 import { cleanRaftFolder } from './raft/clean.ts'
-import { raftLines } from './raft/export.ts'
+import { raftLines, raftPosition } from './raft/export.ts'
 import { replaceRaftState } from './raft/replace.ts'
 import { verifyRaftState } from './raft/verify.ts'
 import { namingBackup } from './unfinished-cleanup.ts'
@@ -22,6 +22,8 @@ export interface StoredState {
    * the backup with this number.
    */
   lines(options?: { withoutLog?: boolean; old?: number | undefined }): AsyncGenerator<string>
+  /** The log of the state, and how far it goes. Without a state or an ID, the cluster is null. */
+  position(old?: number): Promise<Pick<BackupTrailer, 'cluster' | 'index'>>
   /** Replaces the pinset. With raft, all peers in `init_peerset` must import the same pins before they start. */
   import(pins: Records): Promise<void>
   /** Replaces the pinset, regardless of `init_peerset`. Returns what the operator must do next. */
@@ -72,16 +74,24 @@ function sourceOf<Folder extends { path: string; backups(): readonly Folder[] }>
   throw new UsageError(`--old ${old}: ${folder.path} has no such backup. Fix: ${fix}`)
 }
 
+/** A backup from before `reset` belongs to the former identity. Rethrows any other error. */
+function formerIdentity(err: unknown, old: number | undefined): PeerId {
+  if (old === undefined || !isClusterError(err, 'WRONG_CLUSTER') || !err.data.writtenBy) throw err
+  return err.data.writtenBy
+}
+
 const raftState = (mode: RaftMode, self: PeerId, logger: Logger): StoredState => ({
   async *lines(options) {
     const linesOf = (peer: PeerId) => raftLines(sourceOf(mode.folder, options?.old), peer, logger, options)
     try {
       yield* linesOf(self)
     } catch (err) {
-      // A backup from before `reset` belongs to the former identity.
-      if (options?.old === undefined || !isClusterError(err, 'WRONG_CLUSTER') || !err.data.writtenBy) throw err
-      yield* linesOf(err.data.writtenBy)
+      yield* linesOf(formerIdentity(err, options?.old))
     }
+  },
+  position(old) {
+    const positionOf = (peer: PeerId) => raftPosition(sourceOf(mode.folder, old), peer, logger)
+    return positionOf(self).catch((err: unknown) => positionOf(formerIdentity(err, old)))
   },
   async import(pins) {
     const voters = initialVoters(mode.section.init_peerset, self)
@@ -105,6 +115,7 @@ const MERGES =
 
 const crdtState = ({ folder }: CrdtMode, logger: Logger): StoredState => ({
   lines: (options) => crdtLines(sourceOf(folder, options?.old), logger, options?.withoutLog),
+  position: async () => ({ cluster: null, index: 0 }),
   async import(pins) {
     await replaceCrdtState(folder, pins, logger)
     logger.info(MERGES)

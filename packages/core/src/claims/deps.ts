@@ -18,6 +18,7 @@ import type { Holdings } from '../holdings/service.ts'
 import type { BackupGuard, PeerNames } from '../membership/peers/index.ts'
 import type { Placement } from '../placement/index.ts'
 import type { StatusService } from '../status/index.ts'
+import type { StoredBackup } from './endings/copies.ts'
 
 /** For pinning and unpinning. */
 export interface WriteDeps extends Pick<PublishDeps, 'reader'> {
@@ -53,6 +54,7 @@ export type BulkDeps = WriteDeps & {
   readonly holdings: Pick<Holdings, 'ask' | 'verdicts'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
   readonly backupGuard: Pick<BackupGuard, 'assertMaySave'>
+  readonly pinsetBackups: () => Promise<readonly StoredBackup[]>
   /** Opens a point-in-time view of the whole pinset. The caller must close it. */
   readonly view: (options: AbortOptions) => Promise<PinsetView>
 }

@@ -6,6 +6,7 @@ import type { IpfsPort, IpfsRemoval } from '@cluster/peer-kit/ipfs'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import type { ReplicaStores, StateDisk, TrackerConfig } from '@cluster/replica'
 import type { JsonFiles, Workers } from '@cluster/runtime'
+import type { StoredBackup } from '../claims/index.ts'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from '../membership/monitor/informer/config.ts'
 import type { DiskInformerDeps } from '../membership/monitor/informer/disk.ts'
 import type { MetricCodec } from '../membership/monitor/monitor.ts'
@@ -83,6 +84,8 @@ export interface PeerAdapters extends ReplicaStores, RaftAdapters {
    * `replication` is the default in force, which the cluster may have set.
    */
   healthFacts?: (replication: Factors) => Promise<Partial<PeerHealthFacts>>
+  /** Lists the pinset backups that the program keeps of this peer. A restore revives nothing that has ended in them. */
+  pinsetBackups?: () => Promise<readonly StoredBackup[]>
 }
 
 export interface PeerSettings extends ConsensusSettings {

@@ -1,5 +1,6 @@
 import { type Pin, PinType, pinOf, type RestoreOptions } from '@cluster/interface'
 import { needsOf, withNeeds } from '@cluster/pinset'
+import { withTrailer } from '@cluster/runtime/backup'
 import { afterEach, describe, expect, it } from 'vitest'
 import { cidOf } from '../../../replica/test/support/cids.ts'
 import { compareCids } from '../../../replica/test/support/memory-state.ts'
@@ -152,6 +153,9 @@ describe('restoring', () => {
       'the last line, which holds the checksum, is missing, or the file is compressed or not UTF-8',
     )
     expect(await pinsOf(world.first)).toEqual([])
-    await expect(restore(world.first, [...lines, ...lines].join(''))).rejects.toMatchObject({ code: 'BAD_REQUEST' })
+    const unsorted = withTrailer(ReadableStream.from([...lines, ...lines]), { cluster: null, index: 0, time: '' })
+    await expect(restore(world.first, (await Array.fromAsync(unsorted)).join(''))).rejects.toMatchObject({
+      code: 'BAD_REQUEST',
+    })
   })
 })

@@ -22,11 +22,18 @@ export interface Step {
   readonly isRestored?: true
   readonly keepsLink?: true
   readonly linkNote?: string
+  readonly staysEnded?: string
+  /** For a restored version: the site of its name has served it, and nobody has ended that. */
+  readonly wasServed?: true
   /** Why the step fails. */
   readonly error?: string | undefined
   /** Set for an account or a token. `pin` then only has the name to report. */
   readonly record?: { readonly phase: 'accounts' | 'tokens' } & (
-    | { readonly line: Exclude<BackupLine, { request: unknown }> }
+    | {
+        readonly line: Exclude<BackupLine, { request: unknown }>
+        /** For a token: its account is restored too, so the token fails if that has failed. */
+        readonly needsAccount?: boolean
+      }
     | { readonly command: Command }
   )
 }

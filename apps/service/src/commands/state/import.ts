@@ -6,7 +6,8 @@ export class StateImport extends BaseCommand {
   static override description = `
 Replaces the pinset of this stopped peer with the pins from a file or from
 standard input. Nothing changes until all input has been read. The old state
-is kept as raft.old.N or crdt.old.N.
+is kept as raft.old.N or crdt.old.N. What this peer knows to be revoked,
+suspended, removed or stopped stays so.
 
 With raft, this peer is then a single-peer cluster. Run "state cleanup" on the
 other peers and start them with --bootstrap to join it. If init_peerset is set,

@@ -7,6 +7,7 @@ export class StateRestore extends BaseCommand {
 Reads the output of "ipfs-cluster-ctl backup" from a file, a pipe or standard
 input ("-"). It verifies the whole backup and reports how many pins it adds,
 changes and removes. --dry-run lists those pins without changing anything.
+What this peer knows to be revoked, suspended, removed or stopped stays so.
 
 With raft, this peer is then the only member of a new cluster, regardless of
 init_peerset. Start it, run "state cleanup" on the other peers, and start them

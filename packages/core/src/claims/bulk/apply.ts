@@ -164,8 +164,12 @@ export class BulkOperation implements Disposable {
     await Promise.allSettled(sizes.filter((size) => size !== undefined))
     const tasks: Task[] = []
     for (const [i, step] of steps.entries()) {
-      const { pin, change, what, keepsLink, linkNote } = step
-      const links = { ...(keepsLink && { keepsLink }), ...(linkNote && { linkNote }) }
+      const { pin, change, what, keepsLink, linkNote, staysEnded } = step
+      const links = {
+        ...(keepsLink && { keepsLink }),
+        ...(linkNote && { linkNote }),
+        ...(staysEnded && { staysEnded }),
+      }
       const task: Task = { result: { cid: pin.cid, name: pin.name, change, what, error: '', ...links } }
       tasks.push(task)
       await this.#attempt(task, () => this.#prepare(task, step, sizes[i]))

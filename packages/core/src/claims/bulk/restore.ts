@@ -1,7 +1,6 @@
 import { accountLines, type BackupLine, parseBackupLine } from '@cluster/accounts'
 import {
   type AbortOptions,
-  type BackupTrailer,
   type ChangeOptions,
   type CidText,
   ClusterError,
@@ -16,6 +15,7 @@ import { backupText, decodePinRecord, differencesOf, isPart, needsOf, pinsOfBack
 import type { BulkDeps } from '../deps.ts'
 import { applyBulkChange } from './apply.ts'
 import { asRestored, stepsKeepingLinks, stepsToRestore } from './former-claim.ts'
+import { amendedLines, judgeBackup, stepsOfEndings } from './known-endings.ts'
 import { addsLink, planLinks, showsUse } from './lost-links.ts'
 import { mergerOf } from './merge.ts'
 import { PlainPins } from './plain-pins.ts'
@@ -62,6 +62,8 @@ async function planRestore(
   options: RestoreOptions & AbortOptions,
 ): Promise<void> {
   const withFactors = factorsOf(options)
+  await using spool = await deps.history.stores.temporary()
+  const { trailer, endings, withServed, read } = await judgeBackup(deps, backup, spool, options)
   await using waiting = await Plan.create(deps.history.stores, spoolGuard(deps.capacity.assertStateRoom))
   const sort = async (steps: readonly Step[]) => {
     await waiting.add(steps.filter(addsLink))
@@ -79,21 +81,17 @@ async function planRestore(
       const stored = await requests.get(wanted, { followsRename: !options.merges })
       return stepsOf(deps, { stored, wanted }, options)
     })
-    return merged(requests, (await Promise.all(steps)).flat())
+    return merged(requests, (await Promise.all(steps)).flat().map(withServed))
   }
-  const others = {
-    parse: parseBackupLine,
-    take: async (lines: readonly BackupLine[]) => sort(await accounts.stepsOf(lines, ofRequests)),
+  const take = async (lines: readonly BackupLine[]) => {
+    const { kept, steps } = amendedLines(endings, lines)
+    await sort([...steps, ...(await accounts.stepsOf(kept, ofRequests))])
   }
   /** The CIDs of the meta pins in the backup. */
   const roots = new Set<CidText>()
   /** Shards and cluster DAG nodes of adds that were still running when the backup was taken. */
   const unrooted: Pin[] = []
-  let trailer: BackupTrailer | undefined
   let wasEmpty = true
-  async function* chunks(): AsyncGenerator<readonly Pin[]> {
-    trailer = yield* pinsOfBackup(backup, 'the backup', others)
-  }
   async function* stored(): AsyncGenerator<readonly Pin[]> {
     for await (const records of view.records(options.signal && { signal: options.signal })) {
       const pins = records.map((record) => decodePinRecord(record))
@@ -102,8 +100,8 @@ async function planRestore(
     }
   }
   async function* wanted(): AsyncGenerator<readonly Pin[]> {
-    for await (const chunk of chunks()) {
-      const pins = ownPins(chunk).map(withFactors)
+    for await (const chunk of pinsOfBackup(read(), 'the backup', { parse: parseBackupLine, take })) {
+      const pins = ownPins(chunk.flatMap((pin) => endings.amendedPin(pin) ?? [])).map(withFactors)
       for (const { type, cid } of pins) if (type === PinType.meta) roots.add(cid)
       unrooted.push(...pins.filter(isUnrooted))
       yield pins
@@ -118,7 +116,12 @@ async function planRestore(
   } finally {
     await view.close()
   }
+  const tokens = endings.addedTokens()
+  if (tokens.length > 0) await take(tokens.map((token) => ({ token })))
+  for (const pin of endings.addedRecords())
+    if ((await deps.state.get(pin.cid)) === undefined) await add(stepsToRestore(pin, undefined, deps.clock))
   await planLinks(deps, plan, { waiting, trailer, wasEmpty, merges: options.merges === true }, options)
+  await plan.add(stepsOfEndings(endings))
   // When a sharded upload finishes, it pins its root and then marks its other pins as belonging to that root: first the
   // shards, then the cluster DAG nodes. A backup taken in between contains the root together with an unmarked node.
   // Such an upload had already stored all its content, so restore its shards and nodes too.

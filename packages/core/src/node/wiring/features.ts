@@ -22,6 +22,7 @@ export function featuresOf(parts: ServiceParts & Pick<MembershipParts, 'invitati
     claimHandlers(pinsDeps, accounts.administrator),
     {
       restore: (backup, options) => restorePins(pinsDeps, accounts.administrator, backup, options),
+      pinsetBackups: async () => (await pinsDeps.pinsetBackups()).map(({ read: _, ...backup }) => backup),
     } satisfies Partial<Operations>,
     { purge: undo.purgeAll } satisfies Partial<Operations>,
     contentHandlers({

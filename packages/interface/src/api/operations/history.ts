@@ -34,6 +34,23 @@ const change = s.convert(
   },
 )
 
+const pinsetBackup = s.named('PinsetBackup', () =>
+  s.struct({
+    file: s.doc(s.string, "the path on the peer's machine"),
+    isUnrestored: s.doc(s.boolean, 'the peer has lost a pinset, and this file alone names some of its content'),
+    format: s.count,
+    cluster: s.convert(
+      s.nullable(s.string, 'cluster id'),
+      (id: string | null) => id ?? undefined,
+      (id) => id ?? null,
+    ),
+    index: s.doc(s.count, 'index of the last log entry in the backup'),
+    pins: s.count,
+    time: s.string,
+    sha256: s.string,
+  }),
+)
+
 export const restoredPin = s.named('RestoredPin', () =>
   s.struct({
     cid: s.doc(s.string, 'the CID; for an invalid line, its `cid` or `path` as written'),
@@ -60,6 +77,10 @@ export const restoredPin = s.named('RestoredPin', () =>
     linkNote: s.optional(
       s.nonEmpty(s.string),
       'says that the step has started a link, or has removed a site that would have served the content',
+    ),
+    staysEnded: s.optional(
+      s.nonEmpty(s.string),
+      'says what a restore does not revive, because the peer knows that it has ended since the backup',
     ),
     content: s.optional(
       s.oneOf(['gone', 'unknown', 'unchecked']),
@@ -193,6 +214,12 @@ export const HISTORY_OPERATIONS = {
     'admin',
     'Download a consistent pinset backup. The last line holds the log index of the backup and a checksum.',
     { kind: 'text', codec: backupLine } as const,
+  ),
+  pinsetBackups: operation(
+    'GET /backup/files',
+    'admin',
+    'List the pinset backups that this peer has written by itself, newest first.',
+    collected(pinsetBackup),
   ),
   /** Changes nothing before the whole backup is verified. Throws BACKUP_DAMAGED. */
   restore: operation(

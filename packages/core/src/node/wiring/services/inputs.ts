@@ -8,7 +8,7 @@ import type { StorageParts } from '../storage.ts'
 export interface ServiceInputs {
   readonly ports: Pick<
     PeerPorts,
-    'logger' | 'workers' | 'healthFacts' | 'blockIndexFolder' | 'pendingCollection' | 'freesChunks'
+    'logger' | 'workers' | 'healthFacts' | 'blockIndexFolder' | 'pendingCollection' | 'freesChunks' | 'pinsetBackups'
   >
   readonly common: CommonParts
   readonly capacity: CapacityParts

@@ -17,6 +17,7 @@ export function wirePins(
   const { reader, watchedIpfs } = inputs.storage
   const deps: PinsDeps = {
     backupGuard,
+    pinsetBackups: inputs.ports.pinsetBackups ?? (async () => []),
     self,
     state: gatedPinset,
     ipfs: watchedIpfs,
