@@ -1,5 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { applyCommand, Transaction } from '@cluster/accounts'
 import { type AddOptions, type AddSource, ClusterError, type Pin, pinOf } from '@cluster/interface'
 import { withTrailer } from '@cluster/runtime/backup'
 import { eventually, FakeClusterApi, MemoryLogger, VirtualClock } from '@cluster/testkit'
@@ -28,6 +29,8 @@ class Peer {
   readonly pins = new Map<string, Pin>()
   readonly settings: BackupSettings
   readonly deps: BackupDeps
+  /** The lines of accounts in a backup. */
+  accountLines: readonly object[] = []
   index = 0
   /** Undefined with crdt. */
   clusterId: string | undefined = 'first'
@@ -57,6 +60,7 @@ class Peer {
   }
 
   async *#lines(): AsyncIterable<string> {
+    for (const line of this.accountLines) yield `${JSON.stringify(line)}\n`
     for (const { cid, name } of this.pins.values()) yield `${JSON.stringify({ cid, name })}\n`
     if (this.failure) throw this.failure
   }
@@ -275,6 +279,17 @@ describe.each([
     expect(peer.files()).toEqual([at('1502'), at('1602')])
   })
 
+  it('that has restored an older pinset keeps the backup that alone names a pin', async () => {
+    const peer = await withPins()
+    peer.loseLog()
+    peer.pin([A, B])
+    for (const _ of [1, 2, 3]) await peer.after(HOUR_MS)
+    expect((await peer.status()).unrestored).toBe(join(peer.folder, interimAt('1001')))
+    peer.pin([C])
+    await peer.after(HOUR_MS)
+    expect(peer.files()).toEqual([at('1301'), at('1401')])
+  })
+
   it('that has lost its log does not overwrite the backup that it made in the same second', async () => {
     const peer = await withPins()
     peer.loseLog()
@@ -313,7 +328,7 @@ describe.each([
 
   it.each<[string, (peer: Peer) => void, Partial<BackupDeps>?]>([
     ['has unpinned everything', (peer) => Object.assign(peer, { index: 6 }).pins.clear()],
-    ['has rejoined a cluster that has most of its pins', (peer) => [peer.loseLog(), peer.pin([A, B])]],
+    ['has rejoined a cluster that has its pins', (peer) => [peer.loseLog(), peer.pin([A, B, C]), peer.index--]],
     ['is a follower', (peer) => peer.loseLog(), { isFollower: true }],
   ])('that %s reports no loss', async (_, change, deps) => {
     const peer = await withPins(deps)
@@ -322,4 +337,48 @@ describe.each([
     await peer.after(60_000)
     expect(await peer.status()).toMatchObject({ unrestored: undefined, error: undefined })
   })
+})
+
+it('the last backup of a former log, which may alone record a revocation, stays as long as a scheduled one', async () => {
+  const peer = new Peer()
+  await peer.after(0)
+  peer.index++
+  await peer.after(60_000)
+  peer.loseLog()
+  await peer.after(60_000)
+  await peer.after(HOUR_MS)
+  expect(peer.files()).toEqual([interimAt('1001'), at('1000'), at('1102')])
+  await peer.after(HOUR_MS)
+  expect(peer.files()).toEqual([at('1102'), at('1202')])
+})
+
+it.each([
+  ['an older object', 1, true],
+  ['that object', 2, false],
+  ['a newer object', 3, false],
+])("a backup with a key's object stays only if the restored key has an older one: %s", async (_, time, stays) => {
+  const objectOf = (createdAt: number) => ({
+    ...{ id: `${createdAt}`.repeat(32), account: 'admin', cid: [A, B, C][createdAt - 1] ?? '', name: '', createdAt },
+    ...{ metadata: {}, origins: [], mode: 'recursive' as const, replicationFactorMin: -1, replicationFactorMax: -1 },
+    entry: {
+      kind: 'object' as const,
+      bucket: 'photos',
+      key: 'a',
+      modifiedAt: createdAt,
+      size: 1,
+      etag: '',
+      headers: {},
+    },
+  })
+  const peer = new Peer()
+  peer.accountLines = [{ request: objectOf(2), allocations: [] }]
+  await peer.after(0)
+  const tx = new Transaction({ rows: new Map(), getSync: () => undefined })
+  applyCommand(tx, 1, { type: 'put', how: 'restore', request: objectOf(time), allocations: [], ignoresQuota: true })
+  Object.assign(peer.deps.session, {
+    accountLog: { rows: new Map(tx.rowWrites.map(({ key, value }) => [key, value])) },
+  })
+  peer.loseLog()
+  await peer.after(60_000)
+  expect((await peer.status()).unrestored).toBe(stays ? join(peer.folder, at('1000')) : undefined)
 })

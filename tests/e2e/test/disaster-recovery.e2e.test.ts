@@ -81,3 +81,28 @@ it('a peer that has lost its log prints the command that brings back its names a
   expect(await readFile(join(restored, 'diary'), 'utf8')).toBe('Tuesday')
   await within(30_000, [peer], async () => expect(await peer.ctl('health')).toMatchObject({ code: 0 }))
 })
+
+it('a restore of an older file names the newer pinset backup, which stays until its versions are back', async () => {
+  await using cluster = await TestCluster.create()
+  const peer = await cluster.addPeer({ ipfs: 'embedded' })
+  await cluster.startFixed()
+  const [diary, older] = [join(cluster.folder, 'diary'), join(cluster.folder, 'older.backup')]
+  for (const day of ['Monday', 'Tuesday', 'Wednesday']) {
+    if (day === 'Wednesday') await peer.ctlOk('backup', older)
+    await writeFile(diary, day)
+    await peer.ctlOk('save', diary)
+  }
+  const versions = await peer.ctlOk('pin', 'versions', '-q', 'diary')
+  await peer.stop()
+  await rm(join(peer.setup.folder, 'raft'), { recursive: true })
+  const { stdout } = await peer.service(['state', 'restore', '--force', older])
+  const [, newer = 'no backup'] = /a newer pinset backup, of \S+: (.*)/.exec(stdout) ?? []
+
+  peer.start()
+  await peer.ready()
+  await within(20_000, [peer], async () => expect((await peer.ctl('health')).stdout).toContain(`restore ${newer}`))
+  expect((await peer.ctl('restore', '--dry-run', older)).stderr).toContain(newer)
+  await peer.ctlOk('restore', newer)
+  expect(await peer.ctlOk('pin', 'versions', '-q', 'diary')).toBe(versions)
+  await within(30_000, [peer], async () => expect(await peer.ctl('health')).toMatchObject({ code: 0 }))
+})

@@ -18,7 +18,7 @@ export function restoreAdvice(config: ServiceConfig, configFolder: string, file:
     ctl === undefined
       ? `stop the peer and run ${offlineRestore(configFolder, file)}`
       : `run \`${ctl} restore ${shellWord(file)}\` on the running peer's machine, as its user`
-  return `To get the pins back, with their names and versions, ${how}. If they are unwanted, delete ${file}${UNRESTORED}.`
+  return `To get the pins back, with their names and versions, ${how}. To give them up, delete ${file}${UNRESTORED}.`
 }
 
 /** For a peer that has backups but no consensus data. It may never get ready, if all members have lost theirs. */

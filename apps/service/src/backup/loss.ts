@@ -1,33 +1,60 @@
 // biome-ignore-all lint/style/noRestrictedImports: reads backups
 
-/** Notices that a peer has lost the pinset of its backups, and that it has got it back. */
+/** Notices that a backup alone names some of a peer's content, and that the pinset has got it back. */
 
 import { createReadStream } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { pinsOfBackup } from '@cluster/core'
-import { type Clock, isClusterError, nanosOf, type Pin, PinType, type StateReader } from '@cluster/interface'
+import { hasContent, occupantOf, type RequestRecord, Tables } from '@cluster/accounts'
+import { type Line, linesOfBackup } from '@cluster/core'
+import {
+  type Clock,
+  type ConsensusSession,
+  isClusterError,
+  isRecord,
+  type Logger,
+  nanosOf,
+  ownPinOf,
+  PINSET_BACKUP,
+  type Pin,
+  PinType,
+  PUBLIC_BACKUPS,
+  pinMarks,
+  type StateReader,
+} from '@cluster/interface'
+import { systemClock } from '@cluster/runtime'
 import { onDisk, writeDurably } from '@cluster/runtime/files'
-import { listBackups, UNRESTORED } from './files.ts'
+import type { ServiceConfig } from '../config/schema.ts'
+import { listBackups, newestGoodBackup, UNRESTORED } from './files.ts'
+
+type State = Pick<ConsensusSession, 'accountLog'> & { readonly pinset: Pick<StateReader, 'get'> }
+
+const mark = (file: string): Promise<void> => onDisk(file, () => writeDurably(file + UNRESTORED, ''))
+
+/** For a stopped peer whose pinset was replaced. Its next start removes the mark if nothing is missing. Never rejects. */
+export async function markNewestBackup({ cluster }: ServiceConfig, logger: Logger): Promise<void> {
+  if (cluster.follower_mode || cluster.backup_interval === 0) return
+  await newestGoodBackup(cluster.backup_folder, systemClock.now())
+    .then((newest) => newest && mark(newest.file))
+    .catch((err: unknown) => logger.warn('cannot protect the newest pinset backup', { err }))
+}
 
 export class LostBackups {
   readonly #folder: string
-  readonly #pinset: Pick<StateReader, 'get'>
+  readonly #state: State
   readonly #clock: Clock
-  /** For each marked backup, a pin that the pinset lacks. Until that returns, the file need not be read again. */
-  readonly #lacking = new Map<string, Pin>()
+  /** For each marked backup, a claim that the state lacks. Until that returns, the file need not be read again. */
+  readonly #lacking = new Map<string, Line>()
 
-  constructor(folder: string, pinset: Pick<StateReader, 'get'>, clock: Clock) {
+  constructor(folder: string, state: State, clock: Clock) {
     this.#folder = folder
-    this.#pinset = pinset
+    this.#state = state
     this.#clock = clock
   }
 
-  /** Marks a backup if the pinset lacks most of its pins. A few are normal for a peer that has rejoined. */
+  /** Marks the backup of another log if the state lacks any of its pins, versions or objects. */
   async markIfLost(file: string, signal: AbortSignal): Promise<void> {
-    let balance = 0
-    for await (const { isLacking } of this.#compare(file, signal)) balance += isLacking ? 1 : -1
-    if (balance > 0) await onDisk(file, () => writeDurably(file + UNRESTORED, ''))
+    if (await this.#lacksAny(file, signal)) await mark(file)
   }
 
   /** Unmarks the backups whose pins are all back. Returns the paths of the others, oldest first. */
@@ -48,29 +75,42 @@ export class LostBackups {
   async #lacksAny(file: string, signal: AbortSignal): Promise<boolean> {
     const known = this.#lacking.get(file)
     if (known !== undefined && (await this.#lacks(known))) return true
-    for await (const { pin, isLacking } of this.#compare(file, signal)) {
-      if (!isLacking) continue
-      this.#lacking.set(file, pin)
-      return true
-    }
+    for await (const lines of linesOfBackup(createReadStream(file, { signal }), file))
+      for (const line of lines) {
+        if (!(await this.#lacks(line))) continue
+        this.#lacking.set(file, line)
+        return true
+      }
     return false
   }
 
-  async *#compare(file: string, signal: AbortSignal): AsyncGenerator<{ pin: Pin; isLacking: boolean }> {
-    for await (const pins of pinsOfBackup(createReadStream(file, { signal }), file))
-      for (const pin of pins) if (this.#isRestorable(pin)) yield { pin, isLacking: await this.#lacks(pin) }
-  }
-
-  /** A pin that was imported from the list of orphans still lacks its name. */
-  async #lacks(pin: Pin): Promise<boolean> {
-    if (!this.#isRestorable(pin)) return false
-    const stored = await this.#pinset.get(pin.cid)
+  /** Counts only what a restore of the file brings back, since nothing else could remove its mark. */
+  async #lacks(line: Line): Promise<boolean> {
+    if ('request' in line) return line.error === undefined && this.#lacksRequest(line.request)
+    const pin = 'pin' in line ? ownPinOf(line.pin) : undefined
+    if (pin === undefined || !this.#isContent(pin)) return false
+    const effective = await this.#state.pinset.get(pin.cid)
+    const stored = effective && ownPinOf(effective)
+    // A pin that was imported from the list of orphans still lacks its name.
     return stored === undefined || (stored.name === '' && pin.name !== '')
   }
 
-  /** A restore skips expired pins, and shards without a root. */
-  #isRestorable({ type, expireAt }: Pin): boolean {
-    const hasExpired = expireAt !== undefined && expireAt < nanosOf(Math.ceil(this.#clock.now()))
-    return (type === PinType.data || type === PinType.meta) && !hasExpired
+  #lacksRequest(request: RequestRecord): boolean {
+    const { account, id, cid, createdAt, expiresAt = Number.POSITIVE_INFINITY } = request
+    if (!hasContent(request) || expiresAt < this.#clock.now()) return false
+    const { accountLog } = this.#state
+    if (accountLog === undefined) return true
+    const tables = new Tables(accountLog.rows)
+    // A version that was renamed has another ID, but keeps its time.
+    if (tables.request(account, id) !== undefined || tables.requestAt(account, createdAt)?.cid === cid) return false
+    return (occupantOf(tables, request)?.createdAt ?? -1) < createdAt
+  }
+
+  /** Expired pins are not, nor are shards, sites, settings and pinned pinset backups. */
+  #isContent(pin: Pin): boolean {
+    const { cid, type, expireAt } = pin
+    if (expireAt !== undefined && expireAt < nanosOf(Math.ceil(this.#clock.now()))) return false
+    if (isRecord(pin) || cid === PUBLIC_BACKUPS.cid || pinMarks(pin).savedFrom === PINSET_BACKUP) return false
+    return type === PinType.data || type === PinType.meta
   }
 }

@@ -4,6 +4,7 @@ import { diskSpaceOf } from '@cluster/core'
 import {
   addOptionsOf,
   addSourcesOf,
+  type BackupTrailer,
   type CidText,
   type Clock,
   type ClusterApi,
@@ -19,7 +20,7 @@ import {
 } from '@cluster/interface'
 import { saveBackup } from '@cluster/runtime/backup'
 import { makeFolder, onDisk } from '@cluster/runtime/files'
-import { isInterim, lastTimeIn, listBackups, nameOf, newestGoodBackup, timeOf } from './files.ts'
+import { isInterim, lastTimeIn, listBackups, nameOf, newestGoodBackup, timeOf, trailerOf } from './files.ts'
 import { LostBackups } from './loss.ts'
 import type { BackupSettings } from './section.ts'
 import { errorFileIn } from './status.ts'
@@ -27,7 +28,7 @@ import { withoutSecrets } from './without-secrets.ts'
 
 export interface BackupDeps {
   readonly cluster: Required<Pick<ClusterApi, 'backup' | 'add'>>
-  readonly session: Pick<ConsensusSession, 'sync'> & {
+  readonly session: Pick<ConsensusSession, 'sync' | 'accountLog'> & {
     readonly pinset: Pick<Pinset, 'appliedIndex' | 'count' | 'get'>
     status(): { readonly cluster: string | undefined }
   }
@@ -67,7 +68,7 @@ export class BackupSchedule {
   constructor(deps: BackupDeps, settings: BackupSettings) {
     this.#deps = deps
     this.#settings = settings
-    this.#lost = new LostBackups(settings.folder, deps.session.pinset, deps.clock)
+    this.#lost = new LostBackups(settings.folder, deps.session, deps.clock)
   }
 
   /** Does what is due. Returns false if that has to wait for the cluster. Records errors instead of throwing them. */
@@ -108,23 +109,24 @@ export class BackupSchedule {
     const { session, isFollower, adviceFor, clock, logger } = this.#deps
     const { folder } = this.#settings
     const newest = await newestGoodBackup(folder, clock.now())
-    if (newest !== undefined) {
-      const { cluster, index } = newest.trailer
-      // Within one log, what the pinset lacks has been unpinned.
-      if (cluster === (session.status().cluster ?? null) && index <= session.pinset.appliedIndex())
-        this.#savedIndex = index
-      else if (!isFollower) {
-        await session.sync?.whenSynced({ signal })
-        await this.#lost.markIfLost(newest.file, signal)
-      }
+    // Within one log, what the pinset lacks has been unpinned.
+    if (newest !== undefined && this.#isOfThisLog(newest.trailer)) this.#savedIndex = newest.trailer.index
+    else if (newest !== undefined && !isFollower) {
+      await session.sync?.whenSynced({ signal })
+      await this.#lost.markIfLost(newest.file, signal)
     }
     const unrestored = await this.#lost.review(signal)
-    for (const file of unrestored) logger.warn(`this peer has lost the pinset of its backup. ${adviceFor(file)}`)
+    for (const file of unrestored) logger.warn(`the pinset lacks pins of this peer's pinset backup. ${adviceFor(file)}`)
     const listing = await listBackups(folder)
     await this.#remove(listing.partial)
     this.#hasUnrestored = unrestored.length > 0
     this.#scheduledMs = lastTimeIn(listing, clock.now())
     this.#isOpen = true
+  }
+
+  #isOfThisLog({ cluster, index }: BackupTrailer): boolean {
+    const { session } = this.#deps
+    return cluster === (session.status().cluster ?? null) && index <= session.pinset.appliedIndex()
   }
 
   async #saveScheduled(signal: AbortSignal): Promise<void> {
@@ -138,28 +140,38 @@ export class BackupSchedule {
     const { all, unrestored } = await listBackups(folder)
     const lostMs = Math.max(...unrestored.map(timeOf))
     // The backups up to a lost pinset stay. Those that a wrong clock has dated in the future must not displace this one.
-    const older = all.filter((other) => !isInterim(other) && timeOf(other) > lostMs && other < name)
-    await this.#remove(older.slice(keep - 1))
+    const older = all.filter((other) => timeOf(other) > lostMs && timeOf(other) <= timeOf(name) && other !== name)
+    const scheduled = [name, ...older.filter((other) => !isInterim(other))]
+    // The interim backup of a former log goes once there are `keep` newer scheduled ones.
+    const oldestKept = scheduled[keep - 1]
+    if (oldestKept !== undefined) await this.#remove(older.slice(older.indexOf(oldestKept) + 1))
     if (isPinned)
       logger.info('the backup is pinned in the cluster', {
         cid: await pinFile(this.#deps, this.#settings, file, signal),
       })
   }
 
-  /** Writes a backup, reads it back, and then deletes the former interim one. Returns its name. */
+  /** Writes a backup, reads it back, and then deletes the former interim one of this log. Returns its name. */
   async #save(kind: 'pins' | 'interim', ms: number, signal: AbortSignal): Promise<string> {
     const { cluster, session, configFolder, clock } = this.#deps
     const { folder } = this.#settings
     await onDisk(folder, () => makeFolder(folder))
     await requireSpace(folder, session.pinset.count * PIN_BYTES)
     const { all, unrestored } = await listBackups(folder)
+    const superseded: string[] = []
+    for (const other of all.filter((each) => isInterim(each) && !unrestored.includes(each))) {
+      const trailer = await trailerOf(join(folder, other))
+      // That of a former log may be the only record of a revocation.
+      if (trailer === undefined || this.#isOfThisLog(trailer)) superseded.push(other)
+    }
+    const staying = [...unrestored, ...all.filter((other) => isInterim(other) && !superseded.includes(other))]
     let name = nameOf(kind, ms)
-    // After a quick restart, or with a clock that resumes from its last time, the backup of a lost pinset has this name.
-    for (let later = ms + 1_000; unrestored.includes(name); later += 1_000) name = nameOf(kind, later)
+    // After a quick restart, or with a clock that resumes from its last time, a backup that must stay has this name.
+    for (let later = ms + 1_000; staying.includes(name); later += 1_000) name = nameOf(kind, later)
     this.#savedIndex = (await saveBackup(cluster.backup({ signal }), join(folder, name))).index
     this.#savedAt = clock.monotonic()
     await rm(errorFileIn(configFolder), { force: true })
-    await this.#remove(all.filter((other) => isInterim(other) && other !== name && !unrestored.includes(other)))
+    await this.#remove(superseded.filter((other) => other !== name))
     return name
   }
 

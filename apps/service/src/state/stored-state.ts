@@ -2,6 +2,7 @@ import { existsSync, statSync } from 'node:fs'
 import { UsageError } from '@cluster/cli'
 import { initialVoters } from '@cluster/core'
 import { type BackupTrailer, isClusterError, type Logger, type PeerId, type StateReader } from '@cluster/interface'
+import { markNewestBackup } from '../backup/loss.ts'
 import { type CrdtMode, modeOf, type RaftMode } from '../config/consensus.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import type { Finding } from '../doctor/finding.ts'
@@ -42,7 +43,16 @@ export function storedStateOf(
   const mode = modeOf(config)
   const state = mode.name === 'raft' ? raftState(mode, identity.id, logger) : crdtState(mode, logger)
   const checked = (pins: Records) => checkingBackups(pins, config, allowsPublicBackups)
-  return { ...state, import: (pins) => state.import(checked(pins)), restore: (pins) => state.restore(checked(pins)) }
+  // The logs of crdt have no ID, so the next start could not tell that the pinset was replaced.
+  const marked = async <T>(result: T): Promise<T> => {
+    if (mode.name === 'crdt') await markNewestBackup(config, logger)
+    return result
+  }
+  return {
+    ...state,
+    import: (pins) => state.import(checked(pins)).then(marked),
+    restore: (pins) => state.restore(checked(pins)).then(marked),
+  }
 }
 
 /**

@@ -92,12 +92,15 @@ const TABLE = {
   ClusterPinsetLost: {
     severity: 'warning',
     scope: 'peer',
-    meaning: 'The pinset lacks most of what a peer has pinned, as after all peers have lost their state.',
+    meaning:
+      'The pinset lacks pins that a peer had, as after all peers have lost their state, or after an older pinset was restored.',
     fix: 'Run the command that `ipfs-cluster-ctl health` prints. It restores a pinset backup, or else imports a list of CIDs.',
     ...orphaned,
     test(facts, now) {
       const restorable = facts.peers.flatMap(({ peer, peername, restoreAdvice: fix }) =>
-        fix === undefined ? [] : { summary: lostPins(peername || peer), peer, fix },
+        fix === undefined
+          ? []
+          : { summary: `A pinset backup of ${peername || peer} has pins that the pinset lacks`, peer, fix },
       )
       // A backup also has the names, which a list of orphans lacks.
       return restorable.length > 0 ? restorable : orphaned.test(facts, now)
