@@ -8,7 +8,10 @@ import { rankOf } from '../side-file.ts'
 /** A directory's entries are hashed in pieces of this length, since a call costs as much as a kilobyte. */
 const PIECE_LENGTH = 16_384
 
-/** Differs after any write, except as `MappedFiles` says. It omits the device, whose number may change with each mount. */
+/**
+ * Differs after any write, except as `MappedFiles` says, and through the ctime after any change of an ACL. It omits the
+ * device, whose number may change with each mount.
+ */
 export const fingerprintOf = ({ size, mtimeNs, ctimeNs, ino, mode }: BigIntStats): string =>
   `${size} ${mtimeNs} ${ctimeNs} ${ino} ${mode}`
 

@@ -12,7 +12,7 @@ import { DirectoryPrints, fingerprintOf, parentOf } from './directory-prints.ts'
 import { MappedFiles } from './mapped-files.ts'
 
 /** Changing this number discards all caches, as a change of their format or of the importer's DAGs requires. */
-const FORMAT = 2
+const FORMAT = 3
 /** The resolution of file times: a few ticks of the kernel's clock, or that of FAT if they have no fraction. */
 const TICK_MS = { fine: 50, coarse: 2_050 }
 const PENDING_MAX = 1_024

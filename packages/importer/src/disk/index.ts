@@ -1,5 +1,6 @@
 /** Reads the files of an upload from the local disk, for ctl and the client for Node. */
 
+export { aclOf, hasDefaultAcl, removeDefaultAcl } from './acl.ts'
 export { FileChangedError, fileContent, type ReadOptions, readLarge, sourceOf } from './read.ts'
 export { problemsText, readSite, type Site } from './site.ts'
 export { type Selection, type SiteEntry, SiteError } from './site-entries.ts'

@@ -4,7 +4,9 @@ import { closeSync, openSync, readSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
 import { type AddSource, escapeForTerminal, type FileMetadata } from '@cluster/interface'
-import { type Entry, nativePath } from './walk.ts'
+import { aclOf, modeWithin } from './acl.ts'
+import { missesAttributes } from './attributes.ts'
+import { type Entry, errnoOf, nativePath, reasonOf } from './walk.ts'
 
 /**
  * Chunk size for reading files. A file smaller than this is read synchronously, which is ten times faster than
@@ -16,7 +18,7 @@ const SECOND_NS = 1_000_000_000n
 export interface ReadOptions {
   'preserve-mode'?: boolean
   'preserve-mtime'?: boolean
-  /** Receives a line for each file whose mode cannot be preserved. */
+  /** Receives a line for each file whose ACL cannot be read. */
   onWarning?: (text: string) => void
 }
 
@@ -30,12 +32,35 @@ export function sourceOf(entry: Entry, options: ReadOptions): AddSource {
   return { type: 'file', path, content: fileContent(entry.path, Number(stats.size)), ...metadata }
 }
 
-function metadataOf({ path, stats }: Entry, options: ReadOptions): FileMetadata | undefined {
-  const mode = options['preserve-mode'] ? Number(stats.mode) & 0o7777 : undefined
-  if (mode === 0 && stats.isFile())
-    options.onWarning?.(
-      `warning: ${escapeForTerminal(path)} has the mode 0000, which IPFS does not store: it will be restored as 0644`,
+let hasWarnedOfNode = false
+
+/** The mode of an entry, less whatever its ACL denies. */
+function grantedMode({ path, stats }: Entry, { onWarning }: ReadOptions): number {
+  const mode = Number(stats.mode) & 0o7777
+  if ((mode & 0o077) === 0 || stats.isSymbolicLink()) return mode
+  if (!hasWarnedOfNode && missesAttributes()) {
+    hasWarnedOfNode = true
+    onWarning?.(
+      `warning: Node ${process.version} lacks node:ffi, so a file with an ACL gives its group the ACL's mask. Fix: use the latest Node 26`,
     )
+  }
+  try {
+    const acl = aclOf(path)
+    return acl === undefined ? mode : modeWithin(acl, mode, Number(stats.uid))
+  } catch (err) {
+    if (errnoOf(err) !== 'ENOENT')
+      onWarning?.(
+        `warning: the ACL of ${escapeForTerminal(path)} cannot be read (${reasonOf(err)}), so only its owner's permissions are stored`,
+      )
+    return mode & ~0o077
+  }
+}
+
+function metadataOf(entry: Entry, options: ReadOptions): FileMetadata | undefined {
+  const { stats } = entry
+  const granted = options['preserve-mode'] ? grantedMode(entry, options) : undefined
+  // UnixFS takes a file's mode 0 for "none", which comes back as 0644.
+  const mode = granted === 0 && stats.isFile() ? 0o400 : granted
   if (!options['preserve-mtime']) return mode === undefined ? undefined : { mode }
   const nsecs = ((stats.mtimeNs % SECOND_NS) + SECOND_NS) % SECOND_NS
   return { mode, mtime: { secs: Number((stats.mtimeNs - nsecs) / SECOND_NS), nsecs: Number(nsecs) } }
