@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { Args } from '@cluster/cli'
+import { Args, narrowStdout } from '@cluster/cli'
 import { type BackupTrailer, errorText, isClusterError } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import { requireRoute } from '../unknown-route.ts'
@@ -32,6 +32,7 @@ A pinset backup does not include the content, which stays in IPFS.
     const { file } = args
     if (file === undefined) throw new ClientError('', 'need a file, or - for the standard output')
     this.printsValue = file === '-'
+    if (file === '-') narrowStdout()
     const { client, out } = await this.session(flags)
     let trailer: BackupTrailer | undefined
     const content = async function* () {

@@ -1,4 +1,4 @@
-import { Args, Flags } from '@cluster/cli'
+import { Args, Flags, narrowStdout } from '@cluster/cli'
 import { type AccessToken, millisOf, type NewS3Key, SCOPES, TOKEN_PREFIX } from '@cluster/interface'
 import { ROUTES } from '@cluster/interface/api'
 import { choicesArgument, eachArgument, expireArgument, requiredArgument } from '../arguments.ts'
@@ -95,6 +95,7 @@ $ ipfs-cluster-ctl tokens create --upload --max-bytes 10MB --expire-in 5m`
         `${tokenText(escapeStrings(created), this.now())}\nSave the ${what} now: it cannot be shown again.\n`,
       )
     }
+    narrowStdout()
     if (flags.s3) {
       const key = await requireRoute('has no S3 keys', client.createS3Key(scoped))
       out.value(key, ROUTES.createS3Key.answer.codec, keyVariables)

@@ -1,4 +1,4 @@
-import { Flags } from '@cluster/cli'
+import { Flags, narrowStdout } from '@cluster/cli'
 import { type Invitation, type InviteOptions, isInvitationId, isLoopback, type NewInvitation } from '@cluster/interface'
 import { ROUTES } from '@cluster/interface/api'
 import { ClientError } from '../../client-error.ts'
@@ -62,6 +62,7 @@ const invitationText = ({ id, state, expiresAt, uses, usedBy, peer }: Invitation
   ].join('\n')
 
 async function create({ client, out }: Session, options: InviteOptions): Promise<void> {
+  narrowStdout()
   const created = await client.invite(options)
   out.value(created, ROUTES.invite.answer.codec, ({ token }) => `ipfs-cluster-service init --join ${token}`)
   explain(escapeStrings(created), out.isJson)

@@ -36,7 +36,7 @@ sharded content, named pins, sites and accounts, export with --backup, and use
   async run(): Promise<void> {
     const { flags } = await this.parse(StateExport)
     const session = this.session(flags)
-    const { writeOutput } = await import('../../state/output.ts')
+    const { writeExport } = await import('../../state/output.ts')
     const { during } = await import('../../failure.ts')
     const { assertNotCleaned, storedStateOf } = await import('../../state/stored-state.ts')
     const { withStoredPinset } = await import('../../state/with-peer.ts')
@@ -47,7 +47,7 @@ sharded content, named pins, sites and accounts, export with --backup, and use
       if (flags.file !== '' && flags.old === undefined) await assertNotCleaned(peer.config, flags.file, flags.backup)
       // An export can include uncommitted entries, so it stands for no point in a cluster's log.
       const facts = { cluster: null, index: 0, time: new Date(systemClock.now()).toISOString() }
-      await during('exporting state', () => writeOutput(flags.backup ? withTrailer(lines, facts) : lines, flags.file))
+      await during('exporting state', () => writeExport(flags.backup ? withTrailer(lines, facts) : lines, flags.file))
     })
     session.logger.info('state successfully exported')
   }
