@@ -14,7 +14,14 @@ import {
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type ByteRange, ClusterError, type ContentDag, type ContentEntry } from '@cluster/interface'
+import {
+  ADMIN_ACCOUNT,
+  type ByteRange,
+  ClusterError,
+  type ContentDag,
+  type ContentEntry,
+  PinKey,
+} from '@cluster/interface'
 import { freePort } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { progressText } from '../src/download/progress.ts'
@@ -60,7 +67,15 @@ async function serve(...parts: readonly (Buffer | Error)[]) {
         yield entries
       },
     })
-  return { folder, target, run, list, downloads, get: (...flags: string[]) => run('get', '-o', target, ...flags, A) }
+  return {
+    api,
+    folder,
+    target,
+    run,
+    list,
+    downloads,
+    get: (...flags: string[]) => run('get', '-o', target, ...flags, A),
+  }
 }
 
 it('cat prints files and ranges, and keeps errors out of them', async () => {
@@ -388,6 +403,28 @@ it.each(['a new', 'an existing'])('get restores modes and times, but not setuid,
   for (const name of ['', 'd']) chmodSync(join(target, name), 0o700)
   const top = kind === 'a new' ? stored(0o500, 1) : { mode: 0o700 }
   expect(found).toMatchObject([top, stored(0o500, 2), stored(0o700, -3), { mtime: new Date(4000) }])
+})
+
+it.each([
+  ['its archive', { devmaj: 1, devmin: 0o4000 }, []],
+  [
+    'a listing if the peer runs 2.0.0',
+    {},
+    [{ name: '.', cid: A, size: 1n, dagSize: 1n, isFolder: false, mode: 0o4700 }],
+  ],
+])('get takes the special bits of a backup from %s', async (_, fields, listed) => {
+  const { api, target, list, get } = await serve(entry('r', 'File', 'a', { ...stored(0o700, 1), ...fields }), END)
+  const metadata = {
+    [PinKey.savedFrom]: 'here:/tool',
+    [PinKey.savedOwner]: `${process.geteuid?.()} ${process.getegid?.()}`,
+  }
+  const factors = { replicationFactorMin: 1, replicationFactorMax: 1 }
+  const version = { id: '1', account: ADMIN_ACCOUNT, cid: A, name: 'tool', metadata, origins: [], createdAt: 1 }
+  const requests = [{ ...version, ...factors, mode: 'recursive', status: 'pinned' }]
+  Object.assign(api, { accounts: { onChange: () => () => undefined, requests: async () => ({ requests }) } })
+  list(...listed)
+  expect(await get()).toMatchObject({ code: 0, stderr: '' })
+  expect(metadataAt(target).mode).toBe(0o4700)
 })
 
 it('get --force restores over an earlier restore, whose directories stay read-only', async () => {

@@ -27,7 +27,7 @@ export async function* tarOf(
       continue
     }
     if (item.type === 'entry') {
-      yield entryHeaderOf(item.node, item.path, now)
+      yield entryHeaderOf(item.node, item.path, now, options)
       if (item.node.type !== 'file') continue
       size = left = item.node.size
     }
@@ -40,11 +40,13 @@ export async function* tarOf(
   yield new Uint8Array(2 * RECORD)
 }
 
-function entryHeaderOf(node: UnixFsNode, path: Buffer, now: Date): Uint8Array {
+function entryHeaderOf(node: UnixFsNode, path: Buffer, now: Date, { skipsUnreadable }: TarOptions): Uint8Array {
   const { mode, mtime } = node.unixFs ?? {}
   const fields = (usual: number) => ({
     // UnixFS stores no owners, so setuid and setgid would grant the rights of the user who extracts the archive.
     mode: (mode ?? usual) & 0o1777,
+    // ctl, which asks for the markers, finds all special bits in the device numbers, which extractors ignore for these types.
+    ...(skipsUnreadable && { devmaj: 1, devmin: (mode ?? 0) & 0o7000 }),
     ...(mtime ? { mtime: new Date(Number(mtime.secs) * 1000) } : { mtime: now, ctime: now }),
   })
   if (node.type === 'file') return headerOf({ ...fields(0o644), type: 'File', size: node.size }, path)

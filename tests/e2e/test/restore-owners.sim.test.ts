@@ -307,10 +307,12 @@ describe('owners', NEEDS_ROOT, () => {
 
 describe('a side file that `save` has not written', () => {
   /** With a mode and without a time, it is taken for one. */
-  async function getWith(...lines: string[]): Promise<void> {
+  async function getWith(...lines: string[]): Promise<string> {
     write(SIDE, `${HEADER}${lines.join('\n')}\n`)
     chmodSync(at(SIDE), 0o600)
-    await ok('get', await ok('add', '-r', '-Q', '--hidden', '--preserve-mode', '--wait', at()), '-o', out())
+    const cid = await ok('add', '-r', '-Q', '--hidden', '--preserve-mode', '--wait', at())
+    await ok('get', cid, '-o', out())
+    return cid
   }
 
   it('changes nothing outside the download, and makes no setuid file', NEEDS_ROOT, async () => {
@@ -343,6 +345,14 @@ describe('a side file that `save` has not written', () => {
     const [, user, uid] = /^(\w+):x:([1-9]\d*):/m.exec(readFileSync('/etc/passwd', 'utf8')) ?? []
     await getWith(`"file" owner 61001(${user}) 61002(no-such-group)`)
     expect(ownerOf(out('file'))).toBe(`${uid}:61002`)
+  })
+
+  it('finds an owner by number alone with --numeric-owner', NEEDS_ROOT, async () => {
+    write('file')
+    const nameIn = (file: string) => /^(\w+):x:[1-9]/m.exec(readFileSync(file, 'utf8'))?.[1]
+    const cid = await getWith(`"file" owner 61001(${nameIn('/etc/passwd')}) 61002(${nameIn('/etc/group')})`)
+    await ok('get', cid, '--numeric-owner', '--force', '-o', out())
+    expect(ownerOf(out('file'))).toBe('61001:61002')
   })
 
   it('stays a file if a line is not understood', async () => {

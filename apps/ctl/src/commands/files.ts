@@ -1,5 +1,5 @@
 import { Flags } from '@cluster/cli'
-import { type AddOptions, type ContentEntry, nanosOf, PinKey, pinMarks } from '@cluster/interface'
+import { type AddOptions, type AddSource, type ContentEntry, nanosOf, PinKey, pinMarks } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import type { Interfaces } from '@oclif/core'
 import { isEntryName, type OpenedFolder, openFolder } from '../add/edit.ts'
@@ -64,16 +64,18 @@ abstract class EditCommand extends UploadCommand {
         )
       seen = folder.existing
       const input = await edit.prepare(folder)
+      const isBackup = pin.request !== undefined && pinMarks(pin.request).savedFrom !== undefined
       const line = input?.line ?? new StatusLine()
       const progress = new UploadProgress(line)
       const options = { ...optionsOf(pin, folder), ...version.consent, name, keep, ifCurrent: pin.cid }
       try {
-        const added = client.add(progress.sources(folder.sources(input?.sources())), options, {
+        const sources = input && (isBackup ? withoutSetId(input.sources()) : input.sources())
+        const added = client.add(progress.sources(folder.sources(sources)), options, {
           onProgress: progress.onBlocks,
         })
         const last = await this.resumable(progress, line, printAdded(added, out, line, ROOT_ONLY))
         input?.reportOmissions()
-        if (pin.request && pinMarks(pin.request).savedFrom)
+        if (isBackup)
           process.stderr.write(
             `warning: ${quoted(name)} is a backup: this edit counts as one of its versions, and the next one will lack it, unless you make it in the saved folder too\n`,
           )
@@ -85,6 +87,12 @@ abstract class EditCommand extends UploadCommand {
       }
     }
   }
+}
+
+/** An edit records no owners, so `get` would make a new file setuid for the owner of its directory. */
+async function* withoutSetId(sources: AsyncIterable<AddSource>): AsyncIterable<AddSource> {
+  for await (const source of sources)
+    yield source.type === 'file' && source.mode !== undefined ? { ...source, mode: source.mode & 0o1777 } : source
 }
 
 async function locate(

@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { posix } from 'node:path'
-import { Args, Flags } from '@cluster/cli'
-import type { PinMarks } from '@cluster/interface'
+import { Args, Flags, narrowStdout } from '@cluster/cli'
 import type { RestClient } from '@cluster/rest-api/client'
 import { ClientError, DownloadError, EXIT, SilentExit } from '../client-error.ts'
+import type { Existing } from '../download/conflicts.ts'
+import { Backups } from '../download/of-backup.ts'
 import { toStdout } from '../download/output.ts'
 import { EVERYTHING, planDownload } from '../download/plan.ts'
 import { withProgress } from '../download/progress.ts'
@@ -41,9 +42,12 @@ zeros become holes, so a sparse file stays sparse.
 
 Content added with --preserve-mode and --preserve-mtime gets its permissions
 and times back. As with tar, the umask applies: run "umask 0" first to restore
-write access for others. Setuid and setgid are never restored. Directories that
-already exist keep their permissions. A backup made by "save" gets its permissions
-back whatever the umask, and also its hard links and, if you are root, its owners.
+write access for others. An existing directory is narrowed to the stored
+permissions if it is empty, and otherwise keeps its own.
+
+A backup made by "save" gets its permissions back whatever the umask, and also
+its hard links and, if you are root, its owners. Only a backup gets setuid and
+setgid back, and only with the saved owner. Otherwise the exit code is 6.
 
 "--format car" exports the DAG, which "add --format car" imports again.`
   static override argsUsage = '<CID|Path|Name>'
@@ -60,11 +64,14 @@ back whatever the umask, and also its hard links and, if you are root, its owner
     }),
     force: Flags.boolean({ description: 'replace existing files and symlinks. Directories are never replaced' }),
     missing: Flags.boolean({ description: 'download only what does not exist yet, and keep all that does' }),
+    'numeric-owner': Flags.boolean({
+      description: "restore owners by their numbers and ignore their names, as with tar, or rsync's --numeric-ids",
+    }),
   }
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Get)
-    const { format, force, missing } = flags
+    const { format, force, missing, 'numeric-owner': isNumeric = false } = flags
     if (missing && (force || flags.output === '-'))
       throw new ClientError('', '--missing keeps existing files, and cannot be combined with --force or "--output -"')
     const session = await this.session(flags)
@@ -73,18 +80,23 @@ back whatever the umask, and also its hard links and, if you are root, its owner
     const { path, named, marks, isIncomplete, reading } = content
     const name = `${nameOf(content, args.path ?? '')}${format ? `.${format}` : ''}`
     const target = flags.output || `./${name}`
+    const backups = new Backups(client, path, marks)
+    // An archive shows to its reader what the permissions in a backup protect.
+    const isPrivate = format !== undefined && (await backups.exist())
     if (target === '-') {
+      if (isPrivate) narrowStdout()
       await reading(() => toStdout(path, format ? client.download(path, { format }) : client.cat(path)))
       if (await isIncomplete()) throw new SilentExit(EXIT.incomplete)
       return
     }
-    const existing = force ? 'replace' : missing ? 'keep' : 'refuse'
+    const existing = existingOf(flags)
     const line = new StatusLine()
     const unsaved = new Unsaved(line)
     let saved: string | undefined
     try {
       const place = placeOf(target, flags.output || missing ? name : undefined)
-      saved = await reading(() => download(client, path, { format, marks, place, existing, line, unsaved }))
+      const options = { format, isPrivate, backups, isNumeric, place, existing, line, unsaved }
+      saved = await reading(() => download(client, path, options))
     } catch (err) {
       throw new DownloadError(`saving ${target}`, err)
     }
@@ -100,6 +112,9 @@ back whatever the umask, and also its hard links and, if you are root, its owner
 const nameOf = ({ path, named, fileName }: Content, typed: string): string =>
   fileName ?? posix.basename(posix.normalize(named === undefined ? path : typed))
 
+const existingOf = ({ force, missing }: { force?: boolean; missing?: boolean }): Existing =>
+  force ? 'replace' : missing ? 'keep' : 'refuse'
+
 function pointToEarlierVersions(named: Named | undefined, { at, account }: ReadFlags): void {
   if (at !== undefined || named === undefined || versionsOf(named).length < 2) return
   const find = commandLine('find', account, named.name, 'PATTERN')
@@ -113,28 +128,31 @@ function verbOf(saved: string | undefined, { count }: Unsaved): string {
 
 interface Download extends Target {
   readonly format: 'car' | 'tar' | 'raw' | undefined
-  readonly marks: PinMarks | undefined
+  /** Whether only its owner may read the file of a `format`. */
+  readonly isPrivate: boolean
+  readonly backups: Backups
+  readonly isNumeric: boolean
   readonly line: StatusLine
 }
 
 /** Returns the path of the result, or undefined if there is nothing to download. */
 async function download(client: RestClient, path: string, options: Download): Promise<string | undefined> {
-  const { format, marks, place, existing, line } = options
+  const { format, isPrivate, backups, isNumeric, place, existing, line } = options
   if (format)
     return save(options, (stage, onFile) => {
       onFile()
       const chunks = withProgress(line, (onSize) => client.download(path, { format, onSize }))
-      return writeFile(stage.content, chunks, { flush: true })
+      return writeFile(stage.content, chunks, { flush: true, mode: isPrivate ? 0o600 : 0o666 })
     })
   const { fetchPlan } = await import('../download/fetch.ts')
   if (hasKeptStage(place.file))
     return save(options, async (stage, onFile) => {
       stage.resume()
       const plan = await planDownload(client, path, options, stage)
-      await fetchPlan(plan, { client, path, marks, stage, line, onFile })
+      await fetchPlan(plan, { client, path, backups, isNumeric, stage, line, onFile })
     })
   const isCompared = place.directory !== undefined || (existing === 'keep' && existsSync(place.file))
   const plan = isCompared ? await planDownload(client, path, options) : EVERYTHING
   if (plan.archives.length === 0) return undefined
-  return save(options, (stage, onFile) => fetchPlan(plan, { client, path, marks, stage, line, onFile }))
+  return save(options, (stage, onFile) => fetchPlan(plan, { client, path, backups, isNumeric, stage, line, onFile }))
 }

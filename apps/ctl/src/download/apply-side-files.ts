@@ -1,4 +1,4 @@
-// Gives the entries of a stage their owners and hard links (docs/internals/save.md#owners-and-hard-links).
+// Gives the entries of a stage their owners, hard links and special bits (docs/internals/save.md#owners-and-hard-links).
 import { createHash } from 'node:crypto'
 import {
   closeSync,
@@ -22,20 +22,42 @@ import { decodeFileName } from '@cluster/interface'
 import { type Id, localIds, type Owner, parseSideFile, SIDE_FILE_BYTES_MAX, type SideFile } from '../side-file.ts'
 import { below, type EntryPath, entryPathOf, parentOf, shown } from './entry-path.ts'
 import { changing } from './read-only.ts'
+import { type SpecialEntries, setSpecialBits } from './special-bits.ts'
 import type { Stage } from './stage.ts'
 
-/** Removes the side files from a stage, applies them, and returns warnings. `inherited` is the owner of its top. */
-export function applySideFiles(stage: Stage, inherited: Owner | undefined): readonly string[] {
-  if (inherited === undefined && stage.sideFiles.size === 0) return []
+export interface Ownership {
+  /** The owner to set for the top of the stage. */
+  readonly inherited: Owner | undefined
+  /** Whether the stored numbers win over the names. */
+  readonly isNumeric: boolean
+  /** Set for a backup with special bits. */
+  readonly special?: Special | undefined
+}
+
+interface Special {
+  readonly entries: SpecialEntries
+  /** The saved owner of the top of the stage, also if it is not to be set. */
+  readonly top: Owner | undefined
+  /** See `Backups.areOwn`. */
+  readonly isOwn: boolean
+}
+
+/** Removes the side files from a stage, applies them, sets the special bits, and returns warnings. */
+export function applySideFiles(stage: Stage, { inherited, isNumeric, special }: Ownership): readonly string[] {
+  if (inherited === undefined && special === undefined && stage.sideFiles.size === 0) return []
   const folder = openSync(dirname(stage.content), 'r')
   try {
-    const restorer = new Restorer(stage, folder)
+    const restorer = new Restorer(stage, folder, isNumeric)
     restorer.run(inherited)
+    // A change of the owner clears setuid and setgid.
+    if (special) restorer.setSpecialBits(special)
     return restorer.warnings()
   } finally {
     closeSync(folder)
   }
 }
+
+const NOT_PRIVATE = 'this disk cannot keep other users out of the download'
 
 /** A file or symlink, or a directory after all its entries. */
 interface Found {
@@ -56,26 +78,48 @@ class Restorer {
   /** The directory of the stage. */
   readonly #folder: string
   readonly #isPrivate: boolean
-  readonly #users = idsByName(localIds('/etc/passwd'))
-  readonly #groups = idsByName(localIds('/etc/group'))
+  readonly #users: ReadonlyMap<string | undefined, number>
+  readonly #groups: ReadonlyMap<string | undefined, number>
   /** By their directories. */
   readonly #sides = new Map<EntryPath, SideFile>()
+  /** Set if the owners in a side file, or those above the download, may be missing. */
+  #lacksOwners: boolean
   #unowned: Missed | undefined
   #copied: Missed | undefined
 
   /** Whoever owns the directory around the stage can replace the stage, but not what its descriptor leads to. */
-  constructor(stage: Stage, folder: number) {
+  constructor(stage: Stage, folder: number, isNumeric: boolean) {
     const { uid, mode } = fstatSync(folder)
     this.#stage = stage
+    this.#users = idsByName(isNumeric ? [] : localIds('/etc/passwd'))
+    this.#groups = idsByName(isNumeric ? [] : localIds('/etc/group'))
+    this.#lacksOwners = stage.unsaved.count > 0
     this.#folder = existsSync(`/proc/self/fd/${folder}`) ? `/proc/self/fd/${folder}` : dirname(stage.content)
     this.#isPrivate = uid === process.geteuid?.() && (mode & 0o022) === 0
   }
 
   run(inherited: Owner | undefined): void {
-    for (const path of this.#stage.sideFiles) this.#stage.attempt(path, () => this.#take(path))
+    for (const path of this.#stage.sideFiles)
+      if (!this.#stage.attempt(path, () => this.#take(path))) this.#lacksOwners = true
     if (inherited === undefined && this.#sides.size === 0) return
     this.#linkAll(inherited)
     for (const { path, owner } of this.#walk('', inherited)) if (owner !== undefined) this.#chown(path, owner)
+  }
+
+  setSpecialBits({ entries, top, isOwn }: Special): void {
+    const stage = this.#stage
+    const isWhole = stage.unsaved.count === 0
+    const doubt = this.#lacksOwners ? 'its owner may be among what could not be restored' : undefined
+    const distrust = isOwn ? doubt : 'the backup is that of an account, which can claim any owner'
+    for (const { path, owner } of this.#walk('', top)) {
+      const [mode, error] = [entries.modes.get(path), entries.errors.get(path)]
+      // Otherwise the archive has most likely failed at the same block, and the entry is named.
+      if (error !== undefined && isWhole) stage.unsaved.unreadable(path, error, 'the special bits')
+      if (mode === undefined) continue
+      const restored = { path, at: this.#at(path), mode, saved: owner && this.#idsOf(owner) }
+      if (this.#isPrivate) stage.attempt(path, () => setSpecialBits(stage, restored, distrust), 'the special bits')
+      else stage.unsaved.withheld(path, mode, NOT_PRIVATE)
+    }
   }
 
   warnings(): readonly string[] {
@@ -96,6 +140,7 @@ class Restorer {
     // The download may have left it out.
     const stats = lstatSync(at, { throwIfNoEntry: false })
     const side = stats?.isFile() && stats.size <= SIDE_FILE_BYTES_MAX && parseSideFile(readFileSync(at, 'utf8'))
+    this.#lacksOwners ||= stats !== undefined && !side
     if (!side) return
     this.#sides.set(parentOf(path), side)
     this.#changeEntry(path, () => unlinkSync(at))
@@ -165,14 +210,18 @@ class Restorer {
     }
   }
 
+  #idsOf({ user, group }: Owner): { uid: number; gid: number } {
+    return { uid: this.#users.get(user.name) ?? user.id, gid: this.#groups.get(group.name) ?? group.id }
+  }
+
   #chown(path: EntryPath, { user, group }: Owner): void {
     const at = this.#at(path)
-    const [uid, gid] = [this.#users.get(user.name) ?? user.id, this.#groups.get(group.name) ?? group.id]
+    const { uid, gid } = this.#idsOf({ user, group })
     const change = () => {
       const stats = lstatSync(at)
       if (stats.uid === uid && stats.gid === gid) return
       if (process.geteuid?.() === 0) {
-        if (!this.#isPrivate) throw new Error('this disk cannot keep other users out of the download')
+        if (!this.#isPrivate) throw new Error(NOT_PRIVATE)
         return lchownSync(at, uid, gid)
       }
       if (stats.uid === uid && this.#isPrivate && trySetGroup(at, gid)) return

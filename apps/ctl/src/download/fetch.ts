@@ -1,14 +1,16 @@
 import { lstatSync } from 'node:fs'
-import type { PinMarks } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import { escapeForTerminal } from '../format/escape.ts'
 import type { StatusLine } from '../status-line.ts'
-import { applySideFiles } from './apply-side-files.ts'
-import { backupsWith, savedOwnerOf } from './of-backup.ts'
+import { applySideFiles, type Ownership } from './apply-side-files.ts'
+import type { EntryPath } from './entry-path.ts'
+import { SETGID, SETUID } from './mode-bits.ts'
+import type { Backups } from './of-backup.ts'
 import { ownerAbove } from './owner-above.ts'
 import type { Plan } from './plan.ts'
 import { withProgress } from './progress.ts'
 import { finishFile, type Unfinished } from './resume.ts'
+import { SpecialEntries } from './special-bits.ts'
 import type { Stage } from './stage.ts'
 import { untar } from './untar.ts'
 
@@ -16,8 +18,9 @@ interface Fetch {
   readonly client: RestClient
   /** The IPFS path of the content. */
   readonly path: string
-  /** The marks of its version, if the user has named that. */
-  readonly marks: PinMarks | undefined
+  readonly backups: Backups
+  /** Whether owners are set by their stored numbers, whatever their names. */
+  readonly isNumeric: boolean
   readonly stage: Stage
   readonly line: StatusLine
   /** Called before a download of a single file writes anything. */
@@ -31,14 +34,19 @@ function sourceOf(top: string, { path, entry }: Unfinished): string {
 }
 
 /** Downloads what a plan lists into the stage, and applies its side files. */
-export async function fetchPlan({ unfinished, archives }: Plan, { client, path, marks, stage, line, onFile }: Fetch) {
-  let found: Promise<readonly PinMarks[]> | undefined
-  const backups = () => (found ??= backupsWith(client, path))
-  const ignoresUmask = async () => (await backups()).length > 0
+export async function fetchPlan({ unfinished, archives, special }: Plan, fetch: Fetch): Promise<void> {
+  const { client, path, backups, stage, line, onFile } = fetch
+  if (stage.inheritsRights && (await backups.exist())) stage.disinherit()
+  const ignoresUmask = () => backups.exist()
   // A resumed download may have had its entries with times already.
   let mayBeBackup = archives.length === 0 || archives.some(({ paths }) => paths !== undefined)
   const onDated = () => {
     mayBeBackup = true
+  }
+  let archived: SpecialEntries | undefined
+  const onMode = (entry: EntryPath, mode: number) => {
+    archived ??= new SpecialEntries()
+    archived.add(entry, { mode })
   }
   for (const file of unfinished) {
     if (file.path === '') onFile()
@@ -54,11 +62,24 @@ export async function fetchPlan({ unfinished, archives }: Plan, { client, path, 
       if (bytes !== undefined) onSize(bytes)
       return client.download(path, { format: 'tar', paths, skipsUnreadable: true, onSize })
     })
-    await untar(chunks, stage, { paths, onFile, ignoresUmask, onDated })
+    await untar(chunks, stage, { paths, onFile, ignoresUmask, onDated, onMode })
   }
   if (lstatSync(stage.content, { throwIfNoEntry: false }) === undefined) return
-  let owner = await ownerAbove(client, path, stage.unsaved)
-  if (mayBeBackup && process.geteuid?.() === 0) owner ??= savedOwnerOf(marks ? [marks] : await backups())
-  const warnings = applySideFiles(stage, owner)
+  const isBackup = mayBeBackup && (await backups.exist())
+  // A plan that has not listed all entries has one archive of them all, or finishes a single file.
+  const warnings = applySideFiles(stage, await ownershipOf(fetch, isBackup, special ?? archived))
   for (const text of warnings) process.stderr.write(`${escapeForTerminal(text)}\n`)
+}
+
+async function ownershipOf(fetch: Fetch, isBackup: boolean, listed: SpecialEntries | undefined): Promise<Ownership> {
+  const { client, path, backups, isNumeric, stage } = fetch
+  if (!isBackup) return { inherited: await ownerAbove(client, path, stage.unsaved), isNumeric }
+  const entries = listed ?? (await SpecialEntries.list(client, path, stage.unsaved))
+  const lendsRights = entries.modes.values().some((mode) => (mode & (SETUID | SETGID)) !== 0)
+  const above = await ownerAbove(client, path, stage.unsaved, { isExact: lendsRights })
+  const top = above ?? (await backups.owner())
+  // Root's own files need no walk, and can also be restored to a disk without owners.
+  const setsTop = process.geteuid?.() === 0 && !(top?.user.id === 0 && top.group.id === 0)
+  const special = entries.isEmpty ? undefined : { entries, top, isOwn: !lendsRights || (await backups.areOwn()) }
+  return { inherited: setsTop ? top : above, isNumeric, special }
 }

@@ -1,25 +1,53 @@
-import { type PinMarks, pinMarks } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type PinMarks, type PinRequest, pinMarks } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { type Owner, parseOwner } from '../side-file.ts'
 
-/** The marks of the versions that `save` has made, and in which a path lies. Their permissions are no stranger's. */
-export async function backupsWith(client: RestClient, path: string): Promise<readonly PinMarks[]> {
-  const [, namespace, cid = ''] = path.split('/')
-  if (namespace !== 'ipfs') return []
-  try {
-    const { requests } = await client.requests({ cids: [cid] })
-    return requests.map(pinMarks).filter(({ savedFrom }) => savedFrom !== undefined)
-  } catch (err) {
-    // Go peers, crdt mode and clusters without named pins have no such list, and no backups.
-    if (err instanceof RestError) return []
-    throw err
-  }
-}
+/** The versions that `save` has made, and in which a path lies. Their permissions are no stranger's. */
+export class Backups {
+  readonly #client: RestClient
+  readonly #path: string
+  readonly #named: PinMarks | undefined
+  #found: Promise<readonly PinRequest[]> | undefined
 
-/** The owner that root is to set. Any account can save the same content, so all versions must agree. */
-export function savedOwnerOf(backups: readonly PinMarks[]): Owner | undefined {
-  const [text, ...others] = new Set(backups.map(({ savedOwner }) => savedOwner))
-  const owner = text === undefined || others.length > 0 ? undefined : parseOwner(text)
-  // Root's own files need no walk, and can also be restored to a disk without owners.
-  return owner?.user.id === 0 && owner.group.id === 0 ? undefined : owner
+  /** `named` has the marks of the version, if the user has named that. The peer is asked once, and only if needed. */
+  constructor(client: RestClient, path: string, named: PinMarks | undefined) {
+    this.#client = client
+    this.#path = path
+    this.#named = named
+  }
+
+  async exist(): Promise<boolean> {
+    return (await this.#versions()).length > 0
+  }
+
+  /** The owner of the saved folder or file. Any account can save the same content, so all versions must agree. */
+  async owner(): Promise<Owner | undefined> {
+    const marks = this.#named ? [this.#named] : (await this.#versions()).map(pinMarks)
+    const [text, ...others] = new Set(marks.map(({ savedOwner }) => savedOwner))
+    return text === undefined || others.length > 0 ? undefined : parseOwner(text)
+  }
+
+  /** False if an administrator reads what only accounts have saved, which can claim any owner and any mode. */
+  async areOwn(): Promise<boolean> {
+    const accounts = new Set((await this.#versions()).map(({ account }) => account))
+    return accounts.has(ADMIN_ACCOUNT) || accounts.has((await this.#client.whoAmI()).token?.account ?? ADMIN_ACCOUNT)
+  }
+
+  #versions(): Promise<readonly PinRequest[]> {
+    this.#found ??= this.#list()
+    return this.#found
+  }
+
+  async #list(): Promise<readonly PinRequest[]> {
+    const [, namespace, cid = ''] = this.#path.split('/')
+    if (namespace !== 'ipfs') return []
+    try {
+      const { requests } = await this.#client.requests({ cids: [cid] })
+      return requests.filter((request) => pinMarks(request).savedFrom !== undefined)
+    } catch (err) {
+      // Go peers, crdt mode and clusters without named pins have no such list, and no backups.
+      if (err instanceof RestError) return []
+      throw err
+    }
+  }
 }

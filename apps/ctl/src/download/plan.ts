@@ -10,6 +10,7 @@ import { actionAt, type Existing, isRefusal } from './conflicts.ts'
 import { below, type EntryPath, entryPathOf, parentOf } from './entry-path.ts'
 import { isFile, StagedEntries, type Unfinished } from './resume.ts'
 import type { Target } from './save.ts'
+import { SpecialEntries } from './special-bits.ts'
 import type { Stage } from './stage.ts'
 import { treeAt } from './tree.ts'
 
@@ -26,6 +27,8 @@ interface Archive {
 export interface Plan {
   readonly archives: readonly Archive[]
   readonly unfinished: readonly Unfinished[]
+  /** Set if all entries have been listed. */
+  readonly special?: SpecialEntries
 }
 
 export const EVERYTHING: Plan = { archives: [{}], unfinished: [] }
@@ -44,6 +47,7 @@ interface Directory {
 class Planner implements Plan {
   readonly archives: Archive[] = []
   readonly unfinished: Unfinished[] = []
+  readonly special = new SpecialEntries()
   readonly #target: Target
   readonly #staged: StagedEntries | undefined
   /** Those whose entries need a look. */
@@ -69,6 +73,7 @@ class Planner implements Plan {
     const { name, exactName = name, isFolder, error } = entry
     const { existing, unsaved } = this.#target
     const path = entryPathOf(exactName)
+    this.special.add(path, entry)
     if (error !== undefined && isFolder) {
       if (this.#directories.get(path)?.isWanted === false) unsaved.unreadable(path, error, 'some entries')
       return
@@ -167,6 +172,7 @@ async function planOf(entries: AsyncGenerator<ContentEntry>, target: Target, sta
   }
   if (progress === 'absent' && (place.directory === undefined || existing === 'replace')) return EVERYTHING
   const planner = new Planner(target, progress === 'begun' ? staged : undefined)
+  planner.special.add('', top)
   for await (const entry of entries) planner.add(entry)
   planner.finish()
   return planner

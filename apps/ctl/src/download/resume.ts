@@ -25,6 +25,7 @@ export class StagedEntries {
   progressOf(path: EntryPath, entry: ContentEntry): Progress {
     const at = this.#stage.pathOf(path)
     if (isFile(entry)) this.#stage.noteFile(path, entry.mode, entry.mtime !== undefined)
+    if (entry.isFolder && entry.mode !== undefined) this.#stage.directoryModes.set(path, entry.mode & 0o1777)
     const found = this.#isListed(path) ? lstatSync(at, { throwIfNoEntry: false }) : undefined
     const isBegun = () => lstatSync(this.#stage.unfinishedOf(path), { throwIfNoEntry: false })?.isFile() === true
     if (found === undefined) return isFile(entry) && isBegun() ? 'begun' : 'absent'

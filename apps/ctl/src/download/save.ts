@@ -3,6 +3,7 @@ import { basename, dirname, sep } from 'node:path'
 import { escapeForTerminal } from '../format/escape.ts'
 import { shellWord } from '../format/shell.ts'
 import { actionAt, type Existing, isRefusal } from './conflicts.ts'
+import { type EmptyTarget, isEmptyTarget, narrowTarget } from './empty-target.ts'
 import { below, type EntryPath } from './entry-path.ts'
 import { move, unlock } from './read-only.ts'
 import { Stage } from './stage.ts'
@@ -57,6 +58,8 @@ interface Merge {
   readonly existing: Existing
   /** The existing directories that belonged to another user when they were saved, with the stored `UID:GID`. */
   readonly foreign: [directory: Buffer, owner: string][]
+  /** The existing directories without entries. */
+  readonly empty: EmptyTarget[]
   enter(directory: Buffer): void
 }
 
@@ -71,6 +74,7 @@ function* movesIn(directory: EntryPath, merge: Merge): Generator<readonly [path:
   if (process.geteuid?.() === 0 && staged.uid !== 0 && staged.uid !== found.uid)
     merge.foreign.push([to, `${staged.uid}:${staged.gid}`])
   merge.enter(to)
+  if (isEmptyTarget(to)) merge.empty.push({ path: directory, directory: to, staged })
   unlock(from)
   for (const name of readdirSync(from, 'latin1')) {
     const path = directory === '' ? name : `${directory}/${name}`
@@ -89,7 +93,9 @@ function* movesIn(directory: EntryPath, merge: Merge): Generator<readonly [path:
 function mergeInto(merge: Merge): void {
   const { stage, target } = merge
   // Find every conflict before the first rename, so that a refusal changes nothing.
-  for (const [path, mustUnlink] of [...movesIn('', merge)])
+  const moves = [...movesIn('', merge)]
+  for (const empty of merge.empty) narrowTarget(stage, empty)
+  for (const [path, mustUnlink] of moves)
     stage.attempt(path, () => {
       // A directory cannot be renamed over a symlink.
       if (mustUnlink) unlinkSync(below(target, path))
@@ -138,7 +144,8 @@ export async function save(
   const stage = new Stage(path, unsaved)
   const cleanUp = () => {
     stage.discard()
-    for (const [directory, mode] of [...modes].reverse()) chmodSync(directory, mode)
+    for (const [directory, mode] of [...modes].reverse())
+      chmodSync(directory, (statSync(directory).mode & 0o7077) | (mode & 0o700))
   }
   const stop = (signal: NodeJS.Signals) => {
     keep(stage)
@@ -151,7 +158,7 @@ export async function save(
     const isDirectory = lstatSync(stage.content, { throwIfNoEntry: false })?.isDirectory()
     if (isDirectory === undefined) return undefined
     if (isInside && isDirectory) {
-      mergeInto({ stage, target: target.replace(/(.)\/$/, '$1'), existing, enter, foreign: [] })
+      mergeInto({ stage, target: target.replace(/(.)\/$/, '$1'), existing, enter, foreign: [], empty: [] })
       return target
     }
     // Check again, because the download may have taken hours.

@@ -1,14 +1,30 @@
 import { hash } from 'node:crypto'
-import { lstatSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  fchmodSync,
+  fchownSync,
+  lstatSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { dirname, join, posix, resolve, sep } from 'node:path'
-import { errnoOf } from '@cluster/importer/disk'
+import { errnoOf, hasDefaultAcl, removeDefaultAcl } from '@cluster/importer/disk'
 import { mayBeSideFile } from '../side-file.ts'
 import { below, type EntryPath } from './entry-path.ts'
+import { SETGID } from './mode-bits.ts'
 import { discard } from './read-only.ts'
 import type { Part, Unsaved } from './unsaved.ts'
 
 const PREFIX = '.ipfs-cluster-partial-'
 const DISK_FULL: readonly unknown[] = ['ENOSPC', 'EDQUOT']
+
+export const isStageName = (name: string): boolean => name.startsWith(PREFIX)
 
 /** As long as the name from `mkdtemp`, so that the rename makes no path too long. */
 const keptFolderOf = (target: string): string =>
@@ -38,6 +54,8 @@ export class Stage {
   readonly unsaved: Unsaved
   /** The files that may be side files, until their content is read. */
   readonly sideFiles = new Set<EntryPath>()
+  /** The modes of the directories that have one stored. They have setuid and setgid only once those are set. */
+  readonly directoryModes = new Map<EntryPath, number>()
   /** Whether there is anything worth keeping. */
   hasData = false
   readonly #folder: string
@@ -66,10 +84,30 @@ export class Stage {
   /** Takes over the stage that an earlier download has kept, if it is as private as this one. */
   resume(): void {
     const [own, kept] = [lstatSync(this.#folder), lstatSync(this.#keptFolder, { throwIfNoEntry: false })]
-    if (kept?.uid !== own.uid || kept.mode !== own.mode) return
+    if (kept?.uid !== own.uid || ((kept.mode ^ own.mode) & ~SETGID) !== 0) return
     renameSync(this.#keptFolder, this.#folder)
     this.#cid = cidIn(this.#folder)
     this.hasData = true
+  }
+
+  /** Whether new entries get an ACL or a group from the directory around the stage. */
+  get inheritsRights(): boolean {
+    const { mode, gid } = lstatSync(this.#folder)
+    return (mode & SETGID) !== 0 || gid !== process.getegid?.() || hasDefaultAcl(this.#folder)
+  }
+
+  /** Ends that. The entries inherit nothing when they are moved to the target either. */
+  disinherit(): void {
+    removeDefaultAcl(this.#folder)
+    const folder = openSync(this.#folder, constants.O_DIRECTORY | constants.O_NOFOLLOW)
+    try {
+      fchmodSync(folder, 0o700)
+      fchownSync(folder, -1, process.getegid?.() ?? -1)
+    } catch {
+      // The disk gives all entries the same group, like exFAT.
+    } finally {
+      closeSync(folder)
+    }
   }
 
   /** Call this before each write of an archive. Throws rather than mix two versions, as of an IPNS name. */
@@ -82,6 +120,7 @@ export class Stage {
   clear(): void {
     for (const name of readdirSync(this.#folder)) discard(`${this.#folder}${sep}${name}`)
     this.sideFiles.clear()
+    this.directoryModes.clear()
     this.#cid = undefined
     this.hasData = false
   }

@@ -3,6 +3,7 @@ import { chmodSync, lstatSync, lutimesSync, mkdirSync, openSync, renameSync, sym
 import type { Header } from 'tar'
 import { escapeForTerminal } from '../format/escape.ts'
 import { type EntryPath, entryPathOf, parentOf } from './entry-path.ts'
+import { SPECIAL } from './mode-bits.ts'
 import { unlock } from './read-only.ts'
 import { SparseFile } from './sparse-file.ts'
 import type { Stage } from './stage.ts'
@@ -18,6 +19,8 @@ export interface UntarOptions {
   ignoresUmask?(): Promise<boolean>
   /** Called for each entry that has a time of its own, as those of a backup do. */
   onDated?(): void
+  /** Called for each entry with its whole stored mode, unless the peer runs 2.0.0, which does not send that. */
+  onMode?(path: EntryPath, mode: number): void
 }
 
 /**
@@ -41,12 +44,14 @@ export async function untar(archive: AsyncIterable<Uint8Array>, stage: Stage, op
     const umask = process.umask()
     let ignoresUmask: boolean | undefined
     for (let entry: Entry | undefined = top; entry !== undefined; entry = await nextEntry(reader)) {
-      const { size = 0, mode = 0, ctime, type } = entry.header
+      const { size = 0, mode = 0, ctime, type, devmaj, devmin = 0 } = entry.header
       // An entry with a ctime, such as a stream, has neither a time nor a mode of its own.
       const isMasked = (mode & umask) !== 0 && ctime === undefined && (type === 'File' || type === 'Directory')
       if (ctime === undefined) options.onDated?.()
       if (isMasked) ignoresUmask ??= (await options.ignoresUmask?.()) ?? false
-      tree.begin(entry === top ? '' : pathBelow(top, entry), entry, isMasked && ignoresUmask)
+      const path = entry === top ? '' : pathBelow(top, entry)
+      if (devmaj === 1) options.onMode?.(path, mode | (devmin & SPECIAL))
+      tree.begin(path, entry, isMasked && ignoresUmask)
       if (size > 0) for await (const chunk of reader.stream(size)) tree.append(chunk)
       if (size > 0) await reader.skip(paddingOf(size))
     }
@@ -166,6 +171,9 @@ class Tree {
     else if (this.#shared.has(path) && lstatSync(at, { throwIfNoEntry: false })?.isDirectory()) unlock(at)
     else mkdirSync(at, { mode: (mode & 0o1777) | 0o700 })
     if (type === 'File') this.#stage.noteFile(path, mode, header.ctime === undefined)
+    // The peer makes up 0755 for a directory without a mode, and such a directory usually has no time either.
+    if (type === 'Directory' && (mode !== 0o755 || header.ctime === undefined))
+      this.#stage.directoryModes.set(path, mode & 0o1777)
   }
 
   #closeFile(): void {
