@@ -15,7 +15,7 @@ function setUp() {
     schedule: real.schedule.bind(real),
   }
   const users = () => ({ ada: 'right' })
-  const authentication = createAuthentication(users, clock, undefined, undefined, () => real.now())
+  const authentication = createAuthentication({ users }, clock, undefined, () => real.now())
   // The casts are safe: only the headers of a request are read.
   const accepts = (headers: object) => authentication.identify({ headers } as never).ok
   const login = () =>

@@ -1,9 +1,7 @@
-import { errorText } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
-import { holderOfFolder } from '@cluster/runtime/lock'
 import { type Finding, warn } from '../doctor/finding.ts'
-import { clientOf } from '../status/own-client.ts'
 import { allRequests } from './requests.ts'
+import { askRunningPeer } from './running-peer.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
 const EFFECT =
@@ -12,14 +10,8 @@ const FIX =
   'upgrade ipfs-cluster-ctl first, add --yes to scripts that lower a policy, and leave room for those versions in the quotas'
 
 /** Only a running peer can tell whether a name keeps several versions. */
-export async function keptVersions({ config, folder, env }: UpgradedPeer): Promise<Finding | undefined> {
-  if (config.consensus.raft === undefined || holderOfFolder(folder) === undefined) return undefined
-  try {
-    return await versionsFinding(clientOf(config, { env }).client)
-  } catch (err) {
-    return warn('versions', `cannot tell whether a name keeps several versions: ${errorText(err)}. ${EFFECT}`, FIX)
-  }
-}
+export const keptVersions = async (peer: UpgradedPeer): Promise<Finding | undefined> =>
+  peer.config.consensus.raft && askRunningPeer(peer, versionsFinding)
 
 export async function versionsFinding(client: Pick<RestClient, 'requests'>): Promise<Finding | undefined> {
   for await (const { keep = 1 } of allRequests(client))

@@ -1,15 +1,15 @@
-import { holderOfFolder } from '@cluster/runtime/lock'
+import type { RestClient } from '@cluster/rest-api/client'
 import { servesStrangers } from '../config/ipfs-network.ts'
 import { type Finding, warn } from '../doctor/finding.ts'
-import { clientOf } from '../status/own-client.ts'
 import { isAccepted } from './exposed-backups.ts'
+import { askRunningPeer } from './running-peer.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
 /** Up to 2.0.0, a private cluster without backups kept a public node out only if that came with a join token. */
 export async function privateCluster(peer: UpgradedPeer): Promise<Finding | undefined> {
   if (servesStrangers(peer.config) || peer.config.cluster.follower_mode) return undefined
   // A peer that does not answer may well be in a private cluster.
-  if (holderOfFolder(peer.folder) !== undefined && (await admitsPublicNodes(peer).catch(() => false))) return undefined
+  if (await askRunningPeer(peer, admitsPublicNodes)) return undefined
   return warn(
     'new peers',
     'after the upgrade, a cluster of private nodes admits no peer whose IPFS node serves strangers, and no member that changes to one',
@@ -17,8 +17,7 @@ export async function privateCluster(peer: UpgradedPeer): Promise<Finding | unde
   )
 }
 
-async function admitsPublicNodes(peer: UpgradedPeer): Promise<boolean> {
-  const { client } = await clientOf(peer.config, peer)
+async function admitsPublicNodes(client: RestClient): Promise<boolean> {
   const { peers } = await client.overview()
   return peers.some(({ error, refusesStrangers }) => error === '' && !refusesStrangers) || isAccepted(client)
 }

@@ -1,17 +1,11 @@
 import type { ClusterOverview } from '@cluster/interface'
-import { holderOfFolder } from '@cluster/runtime/lock'
 import { type Finding, warn } from '../doctor/finding.ts'
-import { clientOf } from '../status/own-client.ts'
+import { askRunningPeer } from './running-peer.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
 /** Up to 2.0.0, a removal could leave the only copy of a pin without anyone's consent. */
-export async function twoPeers({ config, folder, env }: UpgradedPeer): Promise<Finding | undefined> {
-  if (holderOfFolder(folder) === undefined) return undefined
-  // The refusal explains itself and harms nothing, so a peer that cannot be asked is not worth a warning.
-  return clientOf(config, { env })
-    .client.overview()
-    .then(twoPeersFinding, () => undefined)
-}
+export const twoPeers = (peer: UpgradedPeer): Promise<Finding | undefined> =>
+  askRunningPeer(peer, async (client) => twoPeersFinding(await client.overview()))
 
 export const twoPeersFinding = ({ peers, pins }: Pick<ClusterOverview, 'peers' | 'pins'>): Finding | undefined =>
   peers.length === 2 && pins > 0
