@@ -68,7 +68,7 @@ export class Admissions implements Startable {
     if (!policy.changesMembers) return true
     // This peer may have been down during the removal, or since the first backup.
     await policy.catchUp(options)
-    if (!(await this.#hasProtectedData())) return true
+    if (!(await this.hasProtectedData())) return true
     await this.#sync.withQuorum(options)
     if (this.#isMember(peer)) return !this.#records.isRemoved(peer)
     if (this.#records.isAdmitted(peer) || !(await this.#isClosed()) || (await isInvited?.(peer))) return true
@@ -119,11 +119,11 @@ export class Admissions implements Startable {
   }
 
   async #isClosed(): Promise<boolean> {
-    return this.#records.removed.some((peer) => !this.#isMember(peer)) && (await this.#hasProtectedData())
+    return this.#records.removed.some((peer) => !this.#isMember(peer)) && (await this.hasProtectedData())
   }
 
-  /** Backups and objects in the history count, since the nodes keep their blocks. */
-  async #hasProtectedData(): Promise<boolean> {
+  /** Whether the cluster has backups, objects or accounts. Those in the history count, since the nodes keep their blocks. */
+  async hasProtectedData(): Promise<boolean> {
     const { accountLog, pinset } = this.#deps.consensus
     if (accountLog === undefined) return false
     const { rows } = accountLog

@@ -1,6 +1,6 @@
 /** What the machine of a removed peer still has (docs/reference/peer-operations.md#what-a-removed-machine-keeps). */
 
-import { privateContent, scanAccounts, scanTemporaryTokens, scanTokens } from '@cluster/accounts'
+import { scanTemporaryTokens, scanTokens } from '@cluster/accounts'
 import type { AbortOptions, Leftover, Rows } from '@cluster/interface'
 import type { PlacementDeps } from '../deps.ts'
 
@@ -16,7 +16,7 @@ export async function leftoversOf(deps: PlacementDeps, options: AbortOptions): P
   const config = host.config?.() ?? []
   const isSet = (pattern: RegExp) => config.some(({ key, value }) => pattern.test(key) && !UNSET.has(value))
   const keys = rows === undefined ? [] : await validS3Keys(rows, clock.now(), options)
-  const needsInvitation = policy.changesMembers && rows !== undefined && (await hasPrivateData(rows, options))
+  const needsInvitation = policy.changesMembers && (await deps.admissions.hasProtectedData())
   const leftovers: readonly (Leftover | false)[] = [
     state.count > 0 && {
       what: 'the content in its IPFS node, and the pinset',
@@ -67,9 +67,4 @@ function s3Secrets(keys: readonly { readonly id: string; readonly account: strin
     what: `${what}, in its raft.old.0 (or raft) and backups directories`,
     fix: `Give each client a new key, as with \`ipfs-cluster-ctl tokens create ${keys[0]?.account} --s3\`, and run \`ipfs-cluster-ctl tokens revoke ${ids.join(' ')}\`.${others}`,
   }
-}
-
-async function hasPrivateData(rows: Rows, options: AbortOptions): Promise<boolean> {
-  for await (const accounts of scanAccounts(rows, options)) if (accounts.length > 0) return true
-  return (await privateContent(rows, options)) !== undefined
 }
