@@ -96,7 +96,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }}: The pinset lacks most of what a peer has pinned, as after all peers have lost their state."
+          summary: "{{ $labels.instance }}: The pinset lacks pins that a peer had, as after all peers have lost their state, or after an older pinset was restored."
           description: "Run the command that `ipfs-cluster-ctl health` prints. It restores a pinset backup, or else imports a list of CIDs."
           runbook_url: docs/operations/runbook.md#clusterpinsetlost
       - alert: ClusterPeerNotSynced
