@@ -1,7 +1,10 @@
-/** Preloaded into a daemon. Each SIGUSR2 advances its wall clock by an hour; the monotonic clock is unaffected. */
+/**
+ * Preloaded into a program. Its wall clock starts CLOCK_AHEAD_MS ahead, and each SIGUSR2 advances it by an hour. The
+ * monotonic clock is unaffected.
+ */
 const HOUR_MS = 3_600_000
 const now = Date.now
-let aheadMs = 0
+let aheadMs = Number(process.env.CLOCK_AHEAD_MS ?? 0)
 Date.now = () => now() + aheadMs
 process.on('SIGUSR2', () => {
   aheadMs += HOUR_MS
