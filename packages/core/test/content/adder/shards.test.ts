@@ -208,6 +208,8 @@ describe('shards pinned by other peers', () => {
   it('from an add on a removed peer are unpinned with their root', async () => {
     const root = rootOf(await sharded(9))
     await halfway(9, 4, world.peer(1))
+    // A removal needs a quorum.
+    await world.join()
     world.crash(1)
     await world.run(Array.fromAsync(world.first.cluster.peerRemoval(world.peer(1).id, { allowsOneCopy: true })))
     await world.first.cluster.unpin(root)
