@@ -21,7 +21,7 @@ import type { StatusService } from '../status/index.ts'
 import type { StoredBackup } from './endings/copies.ts'
 
 /** For pinning and unpinning. */
-export interface WriteDeps extends Pick<PublishDeps, 'reader'> {
+export interface WriteDeps extends Pick<PublishDeps, 'reader' | 'accessClock'> {
   readonly self: PeerId
   readonly settings: PartSettings
   readonly policy: ConsensusPolicy

@@ -60,6 +60,16 @@ it('a clock that is set back neither revives nor extends a link or a token', asy
   expect(await access()).toEqual(ENDED)
 })
 
+it('after a clock was set back, a link that would be dead from the start is refused', async () => {
+  const { cluster, off } = await setUp()
+  off.ms = -DAY
+  const publish = (lifetimeMs: number) =>
+    cluster.pin(pinOf(cid, { metadata: { [PinKey.published]: publishedMark(cid, now() - DAY + lifetimeMs) } }))
+  await expect(run(publish(MINUTE))).rejects.toThrow('was set back')
+  await run(publish(2 * DAY))
+  expect(await cluster.sites.shares()).toHaveLength(1)
+})
+
 it('a clock that is 400 days ahead ends access only until it is corrected', async () => {
   const { grant, off } = await setUp()
   const access = await grant(DAY)

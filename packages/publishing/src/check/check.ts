@@ -28,6 +28,8 @@ export interface PublishDeps {
   readonly state: Pick<StateReader, 'get'>
   readonly consensus: Pick<ConsensusSession, 'accountLog'>
   readonly clock: Clock
+  /** The time by which links expire. */
+  readonly accessClock: Pick<Clock, 'now'>
 }
 
 /** A pin or a request. */
@@ -97,6 +99,13 @@ export async function assertPublishable(deps: PublishDeps, content: Content, opt
 
 /** Checks a pin or a request that is about to replace `before`, if that starts a link. */
 export async function checkNewLink(deps: PublishDeps, pin: Content, before: Content | undefined, options: Options) {
-  const isLink = (each: Content | undefined) => ((each && publishedUntil(each)) ?? 0) > deps.clock.now()
-  if (isLink(pin) && !isLink(before)) await assertPublishable(deps, pin, { ...options, isLink: true })
+  const [until, untilBefore] = [publishedUntil(pin) ?? 0, (before && publishedUntil(before)) ?? 0]
+  if (until === untilBefore || until <= deps.clock.now()) return
+  const now = deps.accessClock.now()
+  if (until <= now)
+    throw refused(
+      pin.cid,
+      `would get a link that has expired already: the peer's clock was set back from ${new Date(now).toISOString()}. Fix: choose a later expiry, or see docs/reference/security.md#wrong-clocks`,
+    )
+  if (untilBefore <= now) await assertPublishable(deps, pin, { ...options, isLink: true })
 }

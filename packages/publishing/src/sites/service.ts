@@ -4,7 +4,6 @@ import {
   ADMIN_ACCOUNT,
   type ChangeOptions,
   type CidText,
-  type Clock,
   ClusterError,
   type GatewaySource,
   type Site,
@@ -46,8 +45,7 @@ import {
 const SUBDOMAINS_MAX = 100
 const NAME_BYTES_MAX = 1_024
 
-export type SiteDeps = RecordDeps &
-  PublishDeps & { readonly state: StateReader; readonly accounts: Accounts; readonly accessClock: Pick<Clock, 'now'> }
+export type SiteDeps = RecordDeps & PublishDeps & { readonly state: StateReader; readonly accounts: Accounts }
 
 type SetOptions = Parameters<SiteApi['set']>[1]
 type StopOptions = Parameters<SiteApi['stop']>[1]

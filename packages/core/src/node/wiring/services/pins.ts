@@ -11,7 +11,7 @@ export function wirePins(
   { placement, status, undo }: Pick<PinsDeps, 'placement' | 'status' | 'undo'>,
 ): PinParts {
   const { self, clock, remote, settings, logger, consensus, history } = inputs.common
-  const { peerSet, gatedPinset, view, changes, policy, steadyClock } = inputs.common
+  const { peerSet, gatedPinset, view, changes, policy, steadyClock, accessClock } = inputs.common
   const { capacity } = inputs.capacity
   const { monitor, peerNames, backupGuard } = inputs.membership
   const { reader, watchedIpfs } = inputs.storage
@@ -40,6 +40,7 @@ export function wirePins(
     remote,
     clock,
     steadyClock,
+    accessClock,
     logger,
   }
   return { pins: new PinService(deps), pinsDeps: deps }
