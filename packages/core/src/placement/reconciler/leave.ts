@@ -4,6 +4,7 @@ import type { PlacementDeps } from '../deps.ts'
 import { assessDeparture } from './departure.ts'
 import { settles, verifiedSurvey } from './departure-check.ts'
 import { removalRefusal } from './obstacles.ts'
+import { onlyCopyError } from './only-copy.ts'
 
 /** Removes a peer from the peerset, regardless of the replicas it holds. Throws QUORUM_NEEDED. */
 export async function expel(deps: PlacementDeps, peer: PeerId, options: AbortOptions): Promise<void> {
@@ -31,7 +32,11 @@ export async function tryLeave(deps: PlacementDeps, peer: PeerId, options: Abort
     if (!survey.reports.has(peer) || removalRefusal(deps, survey, peer) !== undefined) return false
     const how = { ...options, readsAll, ...handoverOf(deps, peer) }
     const departure = await assessDeparture(deps, survey, peer, how)
-    if (how.needsTwo && departure.onlyCopies.count > 0) return false
+    if (how.needsTwo && departure.onlyCopies.count > 0) {
+      // A peer of release 2.0.0 starts such a removal, and cannot tell its client why it waits.
+      deps.failureLog.failed(peer, 'leave the cluster yet', onlyCopyError(peer, departure))
+      return false
+    }
     // A reachable peer stays in the cluster until its pins have been reallocated, so that their new peers can fetch the
     // content from it.
     if (departure.movable > 0 && survey.reports.get(peer)?.isReachable) return false

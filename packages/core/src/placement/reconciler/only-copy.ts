@@ -50,7 +50,13 @@ export class OnlyCopies {
   }
 }
 
-export function assertNoOnlyCopy(peer: PeerId, { onlyCopies }: { readonly onlyCopies: BlockedPins }): void {
-  const { count, examples } = onlyCopies
-  if (count > 0) throw new ClusterError('ONLY_COPY', { peer, pins: count, cids: examples.map(({ cid }) => cid) })
+interface Assessed {
+  readonly onlyCopies: BlockedPins
+}
+
+export const onlyCopyError = (peer: PeerId, { onlyCopies: { count, examples } }: Assessed): ClusterError =>
+  new ClusterError('ONLY_COPY', { peer, pins: count, cids: examples.map(({ cid }) => cid) })
+
+export function assertNoOnlyCopy(peer: PeerId, assessed: Assessed): void {
+  if (assessed.onlyCopies.count > 0) throw onlyCopyError(peer, assessed)
 }
