@@ -50,6 +50,10 @@ const NODES_TTL_MS = 10_000
 /** Clients show only the message of an error. */
 const FIXES = ERRORS.BACKUPS_EXPOSED.fix
 
+/** A peer of a fixed peerset votes from the start, so its refusal can cost the quorum that the consent needs. */
+const WITHOUT_QUORUM =
+  'If the others have no quorum without this peer, start it for that command with CLUSTER_IPFSHTTP_PRIVATESWARM=true if it has a Kubo, or else with CLUSTER_EMBEDDED_NETWORK=private'
+
 const refusal = (why: string): ClusterError => new ClusterError('BACKUPS_EXPOSED', { why })
 
 export class BackupGuard {
@@ -171,7 +175,12 @@ export class BackupGuard {
     // Go and releases up to 1.3.0 kept no record, and an upgrade must not stop a peer that was public before.
     const isEntering = this.#own !== undefined || wasPrivate(await this.nodes.recordedByOthers(self, {}))
     const why = isEntering && (await this.#whyPrivate({}))
-    if (why) throw refusal(`this cluster ${why}, but the IPFS node of this peer serves strangers`)
+    if (why)
+      throw new ClusterError(
+        'BACKUPS_EXPOSED',
+        { why: `this cluster ${why}, but the IPFS node of this peer serves strangers` },
+        { fix: policy.changesMembers ? `${FIXES}. ${WITHOUT_QUORUM}` : FIXES },
+      )
     await this.#record('public')
   }
 
