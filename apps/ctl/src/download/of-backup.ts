@@ -1,6 +1,10 @@
 import { ADMIN_ACCOUNT, type PinMarks, type PinRequest, pinMarks } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { type Owner, parseOwner } from '../side-file.ts'
+import { isUnknownRoute } from '../unknown-route.ts'
+
+/** With these, a cluster has no named pins, as in crdt mode, or the token may not list them. */
+const NEVER_LISTED: readonly unknown[] = ['ACCOUNTS_UNSUPPORTED', 'SCOPE_MISSING']
 
 /** The versions that `save` has made, and in which a path lies. Their permissions are no stranger's. */
 export class Backups {
@@ -45,8 +49,7 @@ export class Backups {
       const { requests } = await this.#client.requests({ cids: [cid] })
       return requests.filter((request) => pinMarks(request).savedFrom !== undefined)
     } catch (err) {
-      // Go peers, crdt mode and clusters without named pins have no such list, and no backups.
-      if (err instanceof RestError) return []
+      if (isUnknownRoute(err) || (err instanceof RestError && NEVER_LISTED.includes(err.code))) return []
       throw err
     }
   }
