@@ -9,6 +9,7 @@ type Metadata = AddOptions['metadata']
 const SOURCE_KEYS: readonly string[] = [PinKey.savedFrom, PinKey.savedOn]
 const SCHEDULE_KEYS: readonly string[] = [PinKey.savedAt, PinKey.savedEvery]
 const CONTENT_KEYS: readonly string[] = [
+  PinKey.edited,
   PinKey.incomplete,
   PinKey.loss,
   PinKey.savedBytes,
@@ -77,6 +78,7 @@ export function marksOfUpload(night: Night): { readonly metadata: Metadata; read
         ...inherited,
         ...picked(edited, [PinKey.loss, PinKey.savedFiles, PinKey.savedMounts, PinKey.savedOwner]),
         ...sized,
+        [PinKey.edited]: 'true',
       },
     }
   }

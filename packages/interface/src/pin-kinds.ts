@@ -58,6 +58,8 @@ export const PinKey = {
   savedMounts: 'pin-saved-mounts',
   /** `USER GROUP`, as in a side file: the owner of what `save` has stored, unless a side file names another. */
   savedOwner: 'pin-saved-owner',
+  /** `true`: an edit has made this version of a backup, so its side files may not match its entries. */
+  edited: 'pin-edited',
   /** What this incomplete version has lost since the last good one, as a text for the user. */
   loss: 'pin-loss',
   /** The name's retention policy, as of this version, unless `keep` says it all. */
@@ -137,6 +139,7 @@ export interface PinMarks {
   /** Still encoded. */
   readonly savedMounts: readonly string[]
   readonly savedOwner: string | undefined
+  readonly isEdited: boolean
   readonly loss: string | undefined
   readonly retention: string | undefined
   /** `dateOf` falls back on the time of creation. */
@@ -183,6 +186,7 @@ export const pinMarks = ({ metadata }: Pick<Pin, 'metadata'>): PinMarks => ({
   savedFiles: countOf(metadata[PinKey.savedFiles]),
   savedMounts: metadata[PinKey.savedMounts]?.split(' ').filter(Boolean) ?? [],
   savedOwner: metadata[PinKey.savedOwner],
+  isEdited: metadata[PinKey.edited] === 'true',
   loss: metadata[PinKey.loss],
   retention: metadata[PinKey.retention],
   date: countOf(metadata[PinKey.dates]?.split(' ')[0]),

@@ -1,5 +1,5 @@
 import { Flags } from '@cluster/cli'
-import { type AddOptions, type AddSource, type ContentEntry, nanosOf, PinKey, pinMarks } from '@cluster/interface'
+import { type AddOptions, type ContentEntry, nanosOf, PinKey, pinMarks } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import type { Interfaces } from '@oclif/core'
 import { isEntryName, type OpenedFolder, openFolder } from '../add/edit.ts'
@@ -69,8 +69,7 @@ abstract class EditCommand extends UploadCommand {
       const progress = new UploadProgress(line)
       const options = { ...optionsOf(pin, folder), ...version.consent, name, keep, ifCurrent: pin.cid }
       try {
-        const sources = input && (isBackup ? withoutSetId(input.sources()) : input.sources())
-        const added = client.add(progress.sources(folder.sources(sources)), options, {
+        const added = client.add(progress.sources(folder.sources(input?.sources())), options, {
           onProgress: progress.onBlocks,
         })
         const last = await this.resumable(progress, line, printAdded(added, out, line, ROOT_ONLY))
@@ -87,12 +86,6 @@ abstract class EditCommand extends UploadCommand {
       }
     }
   }
-}
-
-/** An edit records no owners, so `get` would make a new file setuid for the owner of its directory. */
-async function* withoutSetId(sources: AsyncIterable<AddSource>): AsyncIterable<AddSource> {
-  for await (const source of sources)
-    yield source.type === 'file' && source.mode !== undefined ? { ...source, mode: source.mode & 0o1777 } : source
 }
 
 async function locate(
@@ -115,8 +108,10 @@ async function locate(
 /** New entries are stored like the folder. The version keeps the user's metadata and the expiry, but is never published. */
 function optionsOf({ cid, request, pin }: NamedPin, { metadata: { mtime } }: OpenedFolder): Partial<AddOptions> {
   const marks: readonly string[] = Object.values(PinKey).filter((key) => key !== PinKey.savedFrom)
+  const metadata = Object.fromEntries(Object.entries((request ?? pin).metadata).filter(([key]) => !marks.includes(key)))
   return {
-    metadata: Object.fromEntries(Object.entries((request ?? pin).metadata).filter(([key]) => !marks.includes(key))),
+    // A peer of 2.0.0 does not mark the edit of a backup itself.
+    metadata: pinMarks({ metadata }).savedFrom === undefined ? metadata : { ...metadata, [PinKey.edited]: 'true' },
     expireAt: request?.expiresAt === undefined ? pin?.expireAt : nanosOf(request.expiresAt),
     preserveMode: true,
     preserveMtime: true,

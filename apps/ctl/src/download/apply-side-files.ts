@@ -38,8 +38,8 @@ interface Special {
   readonly entries: SpecialEntries
   /** The saved owner of the top of the stage, also if it is not to be set. */
   readonly top: Owner | undefined
-  /** See `Backups.areOwn`. */
-  readonly isOwn: boolean
+  /** See `Backups.distrust`. */
+  readonly distrust: string | undefined
 }
 
 /** Removes the side files from a stage, applies them, sets the special bits, and returns warnings. */
@@ -106,18 +106,18 @@ class Restorer {
     for (const { path, owner } of this.#walk('', inherited)) if (owner !== undefined) this.#chown(path, owner)
   }
 
-  setSpecialBits({ entries, top, isOwn }: Special): void {
+  setSpecialBits({ entries, top, distrust }: Special): void {
     const stage = this.#stage
     const isWhole = stage.unsaved.count === 0
     const doubt = this.#lacksOwners ? 'its owner may be among what could not be restored' : undefined
-    const distrust = isOwn ? doubt : 'the backup is that of an account, which can claim any owner'
     for (const { path, owner } of this.#walk('', top)) {
       const [mode, error] = [entries.modes.get(path), entries.errors.get(path)]
       // Otherwise the archive has most likely failed at the same block, and the entry is named.
       if (error !== undefined && isWhole) stage.unsaved.unreadable(path, error, 'the special bits')
       if (mode === undefined) continue
       const restored = { path, at: this.#at(path), mode, saved: owner && this.#idsOf(owner) }
-      if (this.#isPrivate) stage.attempt(path, () => setSpecialBits(stage, restored, distrust), 'the special bits')
+      if (this.#isPrivate)
+        stage.attempt(path, () => setSpecialBits(stage, restored, distrust ?? doubt), 'the special bits')
       else stage.unsaved.withheld(path, mode, NOT_PRIVATE)
     }
   }

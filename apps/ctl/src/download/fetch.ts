@@ -80,6 +80,7 @@ async function ownershipOf(fetch: Fetch, isBackup: boolean, listed: SpecialEntri
   const top = above ?? (await backups.owner())
   // Root's own files need no walk, and can also be restored to a disk without owners.
   const setsTop = process.geteuid?.() === 0 && !(top?.user.id === 0 && top.group.id === 0)
-  const special = entries.isEmpty ? undefined : { entries, top, isOwn: !lendsRights || (await backups.areOwn()) }
+  const distrust = lendsRights ? await backups.distrust() : undefined
+  const special = entries.isEmpty ? undefined : { entries, top, distrust }
   return { inherited: setsTop ? top : above, isNumeric, special }
 }

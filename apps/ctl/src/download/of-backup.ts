@@ -31,10 +31,14 @@ export class Backups {
     return text === undefined || others.length > 0 ? undefined : parseOwner(text)
   }
 
-  /** False if an administrator reads what only accounts have saved, which can claim any owner and any mode. */
-  async areOwn(): Promise<boolean> {
-    const accounts = new Set((await this.#versions()).map(({ account }) => account))
-    return accounts.has(ADMIN_ACCOUNT) || accounts.has((await this.#client.whoAmI()).token?.account ?? ADMIN_ACCOUNT)
+  /** Why the owners of files cannot be trusted with setuid and setgid, unless the caller's own `save` has recorded them. */
+  async distrust(): Promise<string | undefined> {
+    const saved = (await this.#versions()).filter((version) => !pinMarks(version).isEdited)
+    if (saved.length === 0) return 'this version is an edit, which records no owners'
+    const accounts = new Set(saved.map(({ account }) => account))
+    if (accounts.has(ADMIN_ACCOUNT) || accounts.has((await this.#client.whoAmI()).token?.account ?? ADMIN_ACCOUNT))
+      return undefined
+    return 'the backup is that of an account, which can claim any owner'
   }
 
   #versions(): Promise<readonly PinRequest[]> {
