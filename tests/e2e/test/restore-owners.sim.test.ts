@@ -279,14 +279,15 @@ describe('owners', NEEDS_ROOT, () => {
   it('come back with --missing, which changes no existing entry', async () => {
     await save()
     rmSync(at('a/b/file'))
+    write('a/b/new')
     for (const path of ['a/b', 'a/other']) lchownSync(at(path), 5, 5)
     await ok('get', name, '--missing', '-o', at())
     expect(['a/b/file', 'a/b', 'a/other'].map((path) => ownerOf(at(path)))).toEqual(['61001:61002', '5:5', '5:5'])
   })
 
-  it('are not set on an existing directory, and one warning says how to', async () => {
+  it('are not set on an existing directory with entries, and one warning says how to', async () => {
     await save()
-    mkdirSync(out('a'), { recursive: true })
+    mkdirSync(out('a/own'), { recursive: true })
     expect(await run('get', name, '-o', out())).toMatchObject({
       code: 0,
       stderr: `warning: the existing directory ${out()} keeps an owner that it did not have in the backup, as does 1 other. Fix: chown 61001:61002 ${out()}\n`,

@@ -38,7 +38,7 @@ afterEach(restoreSpies)
 function run(...words: string[]) {
   const [member] = peers.members
   if (member === undefined) throw new Error('expected a peer')
-  vi.stubEnv('XDG_CACHE_HOME', join(peers.folder, 'cache'))
+  vi.stubEnv('XDG_CACHE_HOME', join(peers.folder, `cache${process.geteuid?.()}`))
   return peers.run(() => ctl(member, words))
 }
 
@@ -58,6 +58,7 @@ function make(path: string, mode: number, owner?: readonly [number, number]): vo
 
 const modeOf = (path: string): string => (lstatSync(path).mode & 0o7777).toString(8)
 const modesOf = (...paths: string[]): string[] => paths.map((path) => modeOf(out(path)))
+const rightsOf = (path: string): string => `${modeOf(path)} ${lstatSync(path).uid}:${lstatSync(path).gid}`
 const setAcl = (path: string, entries: string) => expect(spawnSync('setfacl', ['-m', entries, path]).status).toBe(0)
 
 /** Calls `before` ahead of each such call, which it may fail. */
@@ -123,6 +124,92 @@ it('a backup does not take the group of a setgid target', NEEDS_ROOT, async () =
   expect([lstatSync(out('new/a/file')).gid, ...modesOf('new/a')]).toEqual([lstatSync(at('a/file')).gid, '755'])
 })
 
+describe('a user who is not root', NEEDS_ROOT, () => {
+  const [USER, OTHER_GROUP] = [61_001, 61_300]
+  const ids = process as Required<Pick<typeof process, 'seteuid' | 'setegid'>>
+  beforeAll(() => chmodSync(peers.folder, 0o1777))
+  beforeEach(() => make('/', 0o755, [USER, USER]))
+
+  async function asUser(words: string[], gid = USER) {
+    ids.setegid(gid)
+    ids.seteuid(USER)
+    try {
+      return await run(...words)
+    } finally {
+      ids.seteuid(0)
+      ids.setegid(0)
+    }
+  }
+
+  describe("whose setgid directory has another's group", () => {
+    const MODES = {
+      'www/': 0o2750,
+      'www/index': 0o640,
+      'www/up/': 0o2770,
+      'www/up/a': 0o660,
+      'www/plain/': 0o750,
+      'www/plain/b': 0o640,
+    }
+    const rights = () => Object.keys(MODES).map((path) => rightsOf(at(path)))
+    let saved: string[]
+    beforeEach(async () => {
+      for (const [path, mode] of Object.entries(MODES)) make(path, mode, [USER, OTHER_GROUP])
+      saved = rights()
+      await ok('save', '--name', name, at('www'))
+    })
+
+    it('restores all of it in place', async () => {
+      for (const entry of readdirSync(at('www'))) rmSync(at(`www/${entry}`), { recursive: true })
+      expect(await asUser(['get', name, '--missing', '-o', at('www')])).toMatchObject({ code: 0, stderr: '' })
+      expect(rights()).toEqual(saved)
+    })
+
+    it('restores one file in place', async () => {
+      rmSync(at('www/index'))
+      expect(await asUser(['get', `${name}/index`, '-o', at('www/index')])).toMatchObject({ code: 0, stderr: '' })
+      expect(rights()).toEqual(saved)
+    })
+
+    it("gives the saved group's rights to no other group", async () => {
+      const { stderr } = await asUser(['get', name, '-o', out()])
+      expect(modesOf('', 'index', 'up', 'up/a')).toEqual(['700', '600', '700', '600'])
+      expect(stderr).toContain('could not be set: 6')
+    })
+  })
+
+  it('keeps the modes of their own files on a machine where they have another group', async () => {
+    make('a/', 0o770, [USER, USER])
+    make('a/file', 0o660, [USER, USER])
+    expect((await asUser(['save', at()])).code).toBe(0)
+    expect(await asUser(['get', name, '-o', out()], 61_005)).toMatchObject({ code: 0, stderr: '' })
+    expect([rightsOf(out('a')), rightsOf(out('a/file'))]).toEqual(['770 61001:61005', '660 61001:61005'])
+  })
+
+  it.each([
+    ['--missing', ['pub/a']],
+    ['--force', ['pub/a']],
+    ['--missing', ['pub/a', 'pub/b']],
+  ])('hears nothing of a directory that stays as it is, with %s and without %j', async (flag, lost) => {
+    make('pub/', 0o2755, [USER, OTHER_GROUP])
+    for (const path of ['pub/a', 'pub/b']) make(path, 0o644, [USER, USER])
+    await ok('save', at())
+    for (const path of lost) rmSync(at(path))
+    expect(await asUser(['get', name, flag, '-o', at()])).toMatchObject({ code: 0, stderr: '' })
+    expect([rightsOf(at('pub')), rightsOf(at('pub/a'))]).toEqual(['2755 61001:61300', '644 61001:61001'])
+  })
+
+  it("does not give the saved group's rights to that of an empty target", async () => {
+    make('/', 0o2770, [USER, OTHER_GROUP])
+    make('file', 0o644, [USER, USER])
+    await ok('save', at())
+    mkdirSync(out())
+    lchownSync(out(), USER, USER)
+    const { code, stderr } = await asUser(['get', name, '-o', out()])
+    expect([code, ...modesOf('')]).toEqual([6, '700'])
+    expect(stderr.match(/not saved: the special bits of \.: /g)).toHaveLength(1)
+  })
+})
+
 describe('an existing directory', () => {
   beforeEach(() => {
     make('a/file', 0o644)
@@ -175,12 +262,22 @@ describe('an existing directory', () => {
     expect(modesOf('')).toEqual(['777'])
   })
 
-  it("of another group does not give that the saved group's rights", NEEDS_ROOT, async () => {
-    make('/', 0o2770, [0, 61_002])
+  it.each([
+    [0o700, [0, 0], [61_001, 61_001]],
+    [0o750, [0, 61_002], [0, 0]],
+    [0o2750, [61_001, 61_002], [0, 0]],
+  ] as const)('that is empty gets from root the saved owner: %d %j, not %j', NEEDS_ROOT, async (mode, saved, found) => {
+    make('/', mode, saved)
+    lchownSync(out(), found[0], found[1])
     await ok('save', at())
-    const { code, stderr } = await run('get', name, '-o', out())
-    expect([code, ...modesOf('')]).toEqual([6, '700'])
-    expect(stderr).toContain('not saved: the special bits of .: ')
+    expect(await run('get', name, '-o', out())).toMatchObject({ code: 0, stderr: '' })
+    expect(rightsOf(out())).toBe(rightsOf(at()))
+  })
+
+  it('keeps its owner for content that is no backup', NEEDS_ROOT, async () => {
+    lchownSync(out(), 61_001, 61_001)
+    await ok('get', await ok('add', '-r', '-Q', '--preserve-mode', '--wait', at()), '-o', out())
+    expect(rightsOf(out())).toBe('700 61001:61001')
   })
 
   it('that is empty gets the special bits', async () => {
@@ -256,8 +353,29 @@ describe('special bits', () => {
   it('are not set for a file that an edit has added, whose owner is not recorded', async () => {
     await ok('save', at())
     await ok('files', 'add', '--wait', at('bin/tool'), `${name}/added`)
-    await ok('get', name, '-o', out())
-    expect(modesOf('added', 'bin/tool')).toEqual(['755', '4755'])
+    expect([(await run('get', name, '-o', out())).code, ...modesOf('added')]).toEqual([6, '755'])
+  })
+
+  it('are not set for the programs of an edited version, which may lack a side file', NEEDS_ROOT, async () => {
+    make('bin/tool', 0o4755, [61_001, 61_001])
+    const saved = await ok('save', at())
+    const edited = await ok('files', 'rm', '--wait', `${name}/bin/.ipfs-cluster-owners`)
+    const get = async (source = name) => {
+      rmSync(out(), { recursive: true, force: true })
+      return [(await run('get', source, '-o', out())).code, rightsOf(out('bin/tool')), ...modesOf('shared')]
+    }
+    const [withheld, restored] = [
+      [6, '755 0:0', '2770'],
+      [0, '4755 61001:61001', '2770'],
+    ]
+    expect([await get(), await get(edited)]).toEqual([withheld, withheld])
+    await ok('pin', 'set', name, saved)
+    expect(await get()).toEqual(restored)
+    await ok('pin', 'set', name, edited)
+    expect(await get()).toEqual(withheld)
+    make('new', 0o644)
+    await ok('save', at())
+    expect(await get()).toEqual(restored)
   })
 
   it("stay with their owner although a user's files are named like side files", NEEDS_ROOT, async () => {

@@ -1,6 +1,7 @@
 // Gives the entries of a stage their owners, hard links and special bits (docs/internals/save.md#owners-and-hard-links).
 import { createHash } from 'node:crypto'
 import {
+  chmodSync,
   closeSync,
   existsSync,
   fstatSync,
@@ -19,8 +20,10 @@ import {
 import { basename, dirname, posix } from 'node:path'
 import { reasonOf } from '@cluster/importer/disk'
 import { decodeFileName } from '@cluster/interface'
+import { escapeForTerminal } from '../format/escape.ts'
 import { type Id, localIds, type Owner, parseSideFile, SIDE_FILE_BYTES_MAX, type SideFile } from '../side-file.ts'
 import { below, type EntryPath, entryPathOf, parentOf, shown } from './entry-path.ts'
+import { withGroupAsOthers } from './mode-bits.ts'
 import { changing } from './read-only.ts'
 import { type SpecialEntries, setSpecialBits } from './special-bits.ts'
 import type { Stage } from './stage.ts'
@@ -30,7 +33,7 @@ export interface Ownership {
   readonly inherited: Owner | undefined
   /** Whether the stored numbers win over the names. */
   readonly isNumeric: boolean
-  /** Set for a backup with special bits. */
+  /** Set for a backup with special bits, or whose directories have inherited setgid. */
   readonly special?: Special | undefined
 }
 
@@ -42,16 +45,16 @@ interface Special {
   readonly distrust: string | undefined
 }
 
-/** Removes the side files from a stage, applies them, sets the special bits, and returns warnings. */
-export function applySideFiles(stage: Stage, { inherited, isNumeric, special }: Ownership): readonly string[] {
-  if (inherited === undefined && special === undefined && stage.sideFiles.size === 0) return []
+/** Removes the side files from a stage, applies them, and sets the special bits. */
+export function applySideFiles(stage: Stage, { inherited, isNumeric, special }: Ownership): void {
+  if (inherited === undefined && special === undefined && stage.sideFiles.size === 0) return
   const folder = openSync(dirname(stage.content), 'r')
   try {
     const restorer = new Restorer(stage, folder, isNumeric)
     restorer.run(inherited)
     // A change of the owner clears setuid and setgid.
     if (special) restorer.setSpecialBits(special)
-    return restorer.warnings()
+    stage.defer(() => restorer.warn())
   } finally {
     closeSync(folder)
   }
@@ -78,8 +81,7 @@ class Restorer {
   /** The directory of the stage. */
   readonly #folder: string
   readonly #isPrivate: boolean
-  readonly #users: ReadonlyMap<string | undefined, number>
-  readonly #groups: ReadonlyMap<string | undefined, number>
+  readonly #idsOf: ReturnType<typeof ownerResolver>
   /** By their directories. */
   readonly #sides = new Map<EntryPath, SideFile>()
   /** Set if the owners in a side file, or those above the download, may be missing. */
@@ -91,8 +93,7 @@ class Restorer {
   constructor(stage: Stage, folder: number, isNumeric: boolean) {
     const { uid, mode } = fstatSync(folder)
     this.#stage = stage
-    this.#users = idsByName(isNumeric ? [] : localIds('/etc/passwd'))
-    this.#groups = idsByName(isNumeric ? [] : localIds('/etc/group'))
+    this.#idsOf = ownerResolver(isNumeric)
     this.#lacksOwners = stage.unsaved.count > 0
     this.#folder = existsSync(`/proc/self/fd/${folder}`) ? `/proc/self/fd/${folder}` : dirname(stage.content)
     this.#isPrivate = uid === process.geteuid?.() && (mode & 0o022) === 0
@@ -109,26 +110,29 @@ class Restorer {
   setSpecialBits({ entries, top, distrust }: Special): void {
     const stage = this.#stage
     const isWhole = stage.unsaved.count === 0
+    const inheritsGroup = stage.inheritedGroup !== undefined
     const doubt = this.#lacksOwners ? 'its owner may be among what could not be restored' : undefined
-    for (const { path, owner } of this.#walk('', top)) {
+    for (const { path, owner, first } of this.#walk('', top)) {
       const [mode, error] = [entries.modes.get(path), entries.errors.get(path)]
       // Otherwise the archive has most likely failed at the same block, and the entry is named.
       if (error !== undefined && isWhole) stage.unsaved.unreadable(path, error, 'the special bits')
-      if (mode === undefined) continue
-      const restored = { path, at: this.#at(path), mode, saved: owner && this.#idsOf(owner) }
+      if (mode === undefined && (first !== undefined || !inheritsGroup)) continue
+      const restored = { path, at: this.#at(path), mode: mode ?? 0, saved: owner && this.#idsOf(owner) }
       if (this.#isPrivate)
         stage.attempt(path, () => setSpecialBits(stage, restored, distrust ?? doubt), 'the special bits')
-      else stage.unsaved.withheld(path, mode, NOT_PRIVATE)
+      else if (mode !== undefined) stage.defer(() => stage.unsaved.withheld(path, mode, NOT_PRIVATE), path)
     }
   }
 
-  warnings(): readonly string[] {
-    const line = (missed: Missed | undefined, what: string, fix: string) =>
-      missed === undefined ? [] : `warning: ${what}: ${missed.count}, such as ${missed.example}${fix}`
-    return [
-      line(this.#unowned, 'entries whose owner or group could not be set', '. Fix: run the command as root'),
-      line(this.#copied, 'hard links that have become copies', ''),
-    ].flat()
+  warn(): void {
+    const warnOf = (missed: Missed | undefined, what: string, fix: string) => {
+      if (missed === undefined) return
+      process.stderr.write(
+        `${escapeForTerminal(`warning: ${what}: ${missed.count}, such as ${missed.example}${fix}`)}\n`,
+      )
+    }
+    warnOf(this.#unowned, 'entries whose owner or group could not be set', '. Fix: run the command as root')
+    warnOf(this.#copied, 'hard links that have become copies', '')
   }
 
   #at(path: EntryPath): Buffer {
@@ -210,13 +214,13 @@ class Restorer {
     }
   }
 
-  #idsOf({ user, group }: Owner): { uid: number; gid: number } {
-    return { uid: this.#users.get(user.name) ?? user.id, gid: this.#groups.get(group.name) ?? group.id }
-  }
-
   #chown(path: EntryPath, { user, group }: Owner): void {
     const at = this.#at(path)
     const { uid, gid } = this.#idsOf({ user, group })
+    const count = () => {
+      this.#unowned ??= { count: 0, example: `${shown(path)} (${user.name ?? user.id}:${group.name ?? group.id})` }
+      this.#unowned.count++
+    }
     const change = () => {
       const stats = lstatSync(at)
       if (stats.uid === uid && stats.gid === gid) return
@@ -225,8 +229,11 @@ class Restorer {
         return lchownSync(at, uid, gid)
       }
       if (stats.uid === uid && this.#isPrivate && trySetGroup(at, gid)) return
-      this.#unowned ??= { count: 0, example: `${shown(path)} (${user.name ?? user.id}:${group.name ?? group.id})` }
-      this.#unowned.count++
+      if (stats.isDirectory()) this.#stage.defer(count, path)
+      else count()
+      if (stats.gid === gid || stats.isSymbolicLink()) return
+      if (stats.isDirectory()) this.#stage.lostGroups.set(path, gid)
+      if (this.#isPrivate) chmodSync(at, withGroupAsOthers(stats.mode))
     }
     this.#stage.attempt(path, change, 'the owner')
   }
@@ -234,6 +241,13 @@ class Restorer {
 
 const idsByName = (ids: readonly Id[]): ReadonlyMap<string | undefined, number> =>
   new Map(ids.map(({ name, id }) => [name, id]))
+
+/** Returns a function that finds the numbers of a saved owner on this machine. */
+export function ownerResolver(isNumeric: boolean): (owner: Owner) => { uid: number; gid: number } {
+  const users = idsByName(isNumeric ? [] : localIds('/etc/passwd'))
+  const groups = idsByName(isNumeric ? [] : localIds('/etc/group'))
+  return ({ user, group }) => ({ uid: users.get(user.name) ?? user.id, gid: groups.get(group.name) ?? group.id })
+}
 
 /** Only ever compared with other paths. */
 const firstOf = (directory: EntryPath, link: string): EntryPath => posix.join(directory, entryPathOf(link))

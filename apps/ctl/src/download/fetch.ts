@@ -1,8 +1,7 @@
 import { lstatSync } from 'node:fs'
 import type { RestClient } from '@cluster/rest-api/client'
-import { escapeForTerminal } from '../format/escape.ts'
 import type { StatusLine } from '../status-line.ts'
-import { applySideFiles, type Ownership } from './apply-side-files.ts'
+import { applySideFiles, type Ownership, ownerResolver } from './apply-side-files.ts'
 import type { EntryPath } from './entry-path.ts'
 import { SETGID, SETUID } from './mode-bits.ts'
 import type { Backups } from './of-backup.ts'
@@ -36,7 +35,8 @@ function sourceOf(top: string, { path, entry }: Unfinished): string {
 /** Downloads what a plan lists into the stage, and applies its side files. */
 export async function fetchPlan({ unfinished, archives, special }: Plan, fetch: Fetch): Promise<void> {
   const { client, path, backups, stage, line, onFile } = fetch
-  if (stage.inheritsRights && (await backups.exist())) stage.disinherit()
+  if (stage.inheritsRights && (await backups.exist()))
+    stage.disinherit({ keepsGroup: await needsInheritedGroup(fetch) })
   const ignoresUmask = () => backups.exist()
   // A resumed download may have had its entries with times already.
   let mayBeBackup = archives.length === 0 || archives.some(({ paths }) => paths !== undefined)
@@ -67,8 +67,15 @@ export async function fetchPlan({ unfinished, archives, special }: Plan, fetch: 
   if (lstatSync(stage.content, { throwIfNoEntry: false }) === undefined) return
   const isBackup = mayBeBackup && (await backups.exist())
   // A plan that has not listed all entries has one archive of them all, or finishes a single file.
-  const warnings = applySideFiles(stage, await ownershipOf(fetch, isBackup, special ?? archived))
-  for (const text of warnings) process.stderr.write(`${escapeForTerminal(text)}\n`)
+  applySideFiles(stage, await ownershipOf(fetch, isBackup, special ?? archived))
+}
+
+/** A user who is not in the saved group can only inherit it, as in a web root. */
+async function needsInheritedGroup({ client, path, backups, isNumeric, stage }: Fetch): Promise<boolean> {
+  const gid = stage.inheritedGroup
+  if (gid === undefined || gid === process.getegid?.() || process.geteuid?.() === 0) return false
+  const top = (await ownerAbove(client, path, stage.unsaved)) ?? (await backups.owner())
+  return top !== undefined && ownerResolver(isNumeric)(top).gid === gid
 }
 
 async function ownershipOf(fetch: Fetch, isBackup: boolean, listed: SpecialEntries | undefined): Promise<Ownership> {
@@ -78,9 +85,10 @@ async function ownershipOf(fetch: Fetch, isBackup: boolean, listed: SpecialEntri
   const lendsRights = entries.modes.values().some((mode) => (mode & (SETUID | SETGID)) !== 0)
   const above = await ownerAbove(client, path, stage.unsaved, { isExact: lendsRights })
   const top = above ?? (await backups.owner())
+  stage.hasSavedOwners = top !== undefined
   // Root's own files need no walk, and can also be restored to a disk without owners.
   const setsTop = process.geteuid?.() === 0 && !(top?.user.id === 0 && top.group.id === 0)
   const distrust = lendsRights ? await backups.distrust() : undefined
-  const special = entries.isEmpty ? undefined : { entries, top, distrust }
+  const special = entries.isEmpty && stage.inheritedGroup === undefined ? undefined : { entries, top, distrust }
   return { inherited: setsTop ? top : above, isNumeric, special }
 }

@@ -3,7 +3,7 @@ import { basename, dirname, sep } from 'node:path'
 import { escapeForTerminal } from '../format/escape.ts'
 import { shellWord } from '../format/shell.ts'
 import { actionAt, type Existing, isRefusal } from './conflicts.ts'
-import { type EmptyTarget, isEmptyTarget, narrowTarget } from './empty-target.ts'
+import { adoptTarget, type EmptyTarget, isEmptyTarget } from './empty-target.ts'
 import { below, type EntryPath } from './entry-path.ts'
 import { move, unlock } from './read-only.ts'
 import { Stage } from './stage.ts'
@@ -70,11 +70,13 @@ function* movesIn(directory: EntryPath, merge: Merge): Generator<readonly [path:
   const [staged, found] = [statSync(from), statSync(to)]
   if (found.dev !== staged.dev)
     throw new Error(`${to} is on another file system: download its part of the content separately`)
-  // Only root's download has other owners than its user.
-  if (process.geteuid?.() === 0 && staged.uid !== 0 && staged.uid !== found.uid)
-    merge.foreign.push([to, `${staged.uid}:${staged.gid}`])
+  stage.merged.add(directory)
   merge.enter(to)
-  if (isEmptyTarget(to)) merge.empty.push({ path: directory, directory: to, staged })
+  const isEmpty = isEmptyTarget(to)
+  if (isEmpty) merge.empty.push({ path: directory, directory: to, staged })
+  // Only root's download has other owners than its user.
+  if (!(isEmpty && stage.hasSavedOwners) && process.geteuid?.() === 0 && staged.uid !== 0 && staged.uid !== found.uid)
+    merge.foreign.push([to, `${staged.uid}:${staged.gid}`])
   unlock(from)
   for (const name of readdirSync(from, 'latin1')) {
     const path = directory === '' ? name : `${directory}/${name}`
@@ -94,7 +96,7 @@ function mergeInto(merge: Merge): void {
   const { stage, target } = merge
   // Find every conflict before the first rename, so that a refusal changes nothing.
   const moves = [...movesIn('', merge)]
-  for (const empty of merge.empty) narrowTarget(stage, empty)
+  for (const empty of merge.empty) adoptTarget(stage, empty)
   for (const [path, mustUnlink] of moves)
     stage.attempt(path, () => {
       // A directory cannot be renamed over a symlink.
@@ -157,13 +159,12 @@ export async function save(
     await write(stage, () => (isInside ? check() : checkFileName(path)))
     const isDirectory = lstatSync(stage.content, { throwIfNoEntry: false })?.isDirectory()
     if (isDirectory === undefined) return undefined
-    if (isInside && isDirectory) {
-      mergeInto({ stage, target: target.replace(/(.)\/$/, '$1'), existing, enter, foreign: [], empty: [] })
-      return target
-    }
+    const isMerged = isInside && isDirectory
+    if (isMerged) mergeInto({ stage, target: target.replace(/(.)\/$/, '$1'), existing, enter, foreign: [], empty: [] })
     // Check again, because the download may have taken hours.
-    if (check(isDirectory)) move(stage.content, path)
-    return path
+    else if (check(isDirectory)) move(stage.content, path)
+    stage.runReports()
+    return isMerged ? target : path
   } catch (err) {
     keep(stage)
     throw err

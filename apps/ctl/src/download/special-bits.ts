@@ -8,6 +8,8 @@ import type { Stage } from './stage.ts'
 import { treeAt } from './tree.ts'
 import type { Unsaved } from './unsaved.ts'
 
+export const DROPPED = 'the system has dropped them'
+
 /** The entries with special bits. */
 export class SpecialEntries {
   readonly modes = new Map<EntryPath, number>()
@@ -46,13 +48,13 @@ export interface Restored {
   readonly path: EntryPath
   /** For system calls. */
   readonly at: Buffer
-  /** The stored mode. */
+  /** The stored mode, or 0 if that has no special bits. */
   readonly mode: number
   /** The saved owner's numbers on this machine, if the backup records them. */
   readonly saved: Pick<Stats, 'uid' | 'gid'> | undefined
 }
 
-/** Sets those bits that lend no rights but the saved owner's, and names the entry if any is missing. */
+/** Leaves the entry those stored bits that lend no rights but the saved owner's, and names the entry if any is missing. */
 export function setSpecialBits(stage: Stage, { path, at, mode, saved }: Restored, distrust: string | undefined): void {
   const stats = lstatSync(at)
   if (stats.isSymbolicLink()) return
@@ -60,12 +62,12 @@ export function setSpecialBits(stage: Stage, { path, at, mode, saved }: Restored
   const objection = stats.isDirectory() ? undefined : distrust
   const ofOwner = (stats.uid === saved?.uid ? SETUID : 0) | (stats.gid === saved?.gid ? SETGID : 0)
   const allowed = mode & (STICKY | (objection === undefined ? ofOwner : 0))
-  chmodSync(at, (stats.mode & 0o777) | allowed)
-  // Linux silently drops setgid for a user who is not in the group, and some disks drop all.
+  // Linux silently drops setgid in any chmod by a user who is not in the group, so an inherited bit must be left alone.
+  if ((stats.mode & SPECIAL) !== allowed) chmodSync(at, (stats.mode & 0o777) | allowed)
   const found = lstatSync(at).mode & SPECIAL
-  if (stats.isDirectory()) stage.directoryModes.set(path, (mode & 0o777) | found)
+  if (stats.isDirectory() && (mode & SPECIAL) !== 0) stage.directoryModes.set(path, mode)
   if (found === (mode & SPECIAL)) return
   const ofOther = saved ? `it does not have its saved owner, ${saved.uid}:${saved.gid}` : 'its owner is not recorded'
-  const why = allowed === (mode & SPECIAL) ? 'the system has dropped them' : (objection ?? ofOther)
-  stage.unsaved.withheld(path, mode, why)
+  const why = allowed === (mode & SPECIAL) ? DROPPED : (objection ?? ofOther)
+  stage.defer(() => stage.unsaved.withheld(path, mode, why), path)
 }

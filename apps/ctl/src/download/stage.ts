@@ -54,13 +54,20 @@ export class Stage {
   readonly unsaved: Unsaved
   /** The files that may be side files, until their content is read. */
   readonly sideFiles = new Set<EntryPath>()
-  /** The modes of the directories that have one stored. They have setuid and setgid only once those are set. */
+  /** The modes of the directories that have one stored. Only those of a backup have setuid and setgid. */
   readonly directoryModes = new Map<EntryPath, number>()
+  /** The saved groups of the directories that could not be given them. */
+  readonly lostGroups = new Map<EntryPath, number>()
+  /** The directories that are merged with existing ones, and so never reach the target themselves. */
+  readonly merged = new Set<EntryPath>()
+  /** Whether this is a backup that records its owners. */
+  hasSavedOwners = false
   /** Whether there is anything worth keeping. */
   hasData = false
   readonly #folder: string
   readonly #keptFolder: string
   readonly #interrupted = new AbortController()
+  readonly #reports: { readonly report: () => void; readonly directory: EntryPath | undefined }[] = []
   #cid: string | undefined
   #isAbandoned = false
 
@@ -90,15 +97,21 @@ export class Stage {
     this.hasData = true
   }
 
-  /** Whether new entries get an ACL or a group from the directory around the stage. */
-  get inheritsRights(): boolean {
+  /** The group that new entries get from the directory around the stage, if any. */
+  get inheritedGroup(): number | undefined {
     const { mode, gid } = lstatSync(this.#folder)
-    return (mode & SETGID) !== 0 || gid !== process.getegid?.() || hasDefaultAcl(this.#folder)
+    return (mode & SETGID) !== 0 || gid !== process.getegid?.() ? gid : undefined
+  }
+
+  /** Whether new entries get an ACL or a group from that directory. */
+  get inheritsRights(): boolean {
+    return this.inheritedGroup !== undefined || hasDefaultAcl(this.#folder)
   }
 
   /** Ends that. The entries inherit nothing when they are moved to the target either. */
-  disinherit(): void {
+  disinherit({ keepsGroup }: { keepsGroup: boolean }): void {
     removeDefaultAcl(this.#folder)
+    if (keepsGroup) return
     const folder = openSync(this.#folder, constants.O_DIRECTORY | constants.O_NOFOLLOW)
     try {
       fchmodSync(folder, 0o700)
@@ -155,6 +168,16 @@ export class Stage {
       this.skip(path, err, part)
       return false
     }
+  }
+
+  /** Puts a report off until the content is in its place. One about a `directory` is dropped if that is merged. */
+  defer(report: () => void, directory?: EntryPath): void {
+    this.#reports.push({ report, directory })
+  }
+
+  runReports(): void {
+    for (const { report, directory } of this.#reports.splice(0))
+      if (directory === undefined || !this.merged.has(directory)) report()
   }
 
   /** Call this if `content` may have a file that is not finished. The stage is then never kept. */

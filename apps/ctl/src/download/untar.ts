@@ -51,7 +51,8 @@ export async function untar(archive: AsyncIterable<Uint8Array>, stage: Stage, op
       if (isMasked) ignoresUmask ??= (await options.ignoresUmask?.()) ?? false
       const path = entry === top ? '' : pathBelow(top, entry)
       if (devmaj === 1) options.onMode?.(path, mode | (devmin & SPECIAL))
-      tree.begin(path, entry, isMasked && ignoresUmask)
+      if (isMasked && ignoresUmask) withoutUmask(() => tree.begin(path, entry))
+      else tree.begin(path, entry)
       if (size > 0) for await (const chunk of reader.stream(size)) tree.append(chunk)
       if (size > 0) await reader.skip(paddingOf(size))
     }
@@ -59,6 +60,16 @@ export async function untar(archive: AsyncIterable<Uint8Array>, stage: Stage, op
     tree.finishFrom(0)
   } finally {
     await chunks.return?.()
+  }
+}
+
+/** A chmod afterwards could cost a directory the setgid bit that passes its group on. */
+function withoutUmask(create: () => void): void {
+  const umask = process.umask(0)
+  try {
+    create()
+  } finally {
+    process.umask(umask)
   }
 }
 
@@ -95,7 +106,7 @@ class Tree {
       for (let at = parentOf(entryPathOf(path)); !this.#shared.has(at); at = parentOf(at)) this.#shared.add(at)
   }
 
-  begin(path: EntryPath, entry: Entry, ignoresUmask = false): void {
+  begin(path: EntryPath, entry: Entry): void {
     if (this.#refused !== undefined && `${path}/`.startsWith(`${this.#refused}/`)) return
     this.#refused = undefined
     const isMarker = entry.header.type === 'Link'
@@ -111,10 +122,6 @@ class Tree {
     if (isMarker) this.#stage.unsaved.unreadable(path, entry.target.toString())
     else if (this.#stage.attempt(path, () => this.#create(path, entry))) this.#open.push({ path, header: entry.header })
     else this.#refused = path
-    if (!ignoresUmask || this.#refused !== undefined) return
-    const { mode = 0, type } = entry.header
-    const wanted = type === 'File' ? mode & 0o777 : (mode & 0o1777) | 0o700
-    this.#stage.attempt(path, () => chmodSync(this.#stage.pathOf(path), wanted), 'the permissions')
   }
 
   append(chunk: Uint8Array): void {
