@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { cidOf } from '../../../replica/test/support/cids.ts'
-import { a, drain, first, MINUTE, pin, removal, second, slowReads, start, world } from './support.ts'
+import { a, drain, first, MINUTE, pin, removalToOneCopy, second, slowReads, start, world } from './support.ts'
 
 describe('a replica that takes long to read', () => {
   it.each([
@@ -20,7 +20,7 @@ describe('a replica that takes long to read', () => {
     const cids = Array.from({ length: 20 }, (_, i) => cidOf(`pin ${i}`))
     for (const cid of cids) await pin(cid)
     const begun = slowReads(world.first, 9 * MINUTE)
-    const removing = removal(second)
+    const removing = removalToOneCopy(second)
     await world.clock.advance(MINUTE)
     expect(begun).toHaveLength(8)
     await world.run(removing, 30 * MINUTE)
