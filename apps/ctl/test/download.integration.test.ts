@@ -113,10 +113,12 @@ it.each(['<p>Log in</p>', ''])('cat and get do not take the web page %j for cont
   const port = await freePort()
   await once(server.listen(port, '127.0.0.1'), 'listening')
   onTestFinished(() => void server.close())
-  const run = (...words: string[]) => runProgram(['-l', `/ip4/127.0.0.1/tcp/${port}`, ...words, A])
-  expect(await run('cat')).toEqual({ code: 2, stdout: '', stderr: expect.stringContaining('text/html') })
-  // It first asks whether the content is a backup.
-  expect(await run('get', '--format', 'car', '-o', target)).toMatchObject({ code: 1 })
+  for (const words of [['cat'], ['get', '--format', 'car', '-o', target]])
+    expect(await runProgram(['-l', `/ip4/127.0.0.1/tcp/${port}`, ...words, A])).toEqual({
+      code: 2,
+      stdout: '',
+      stderr: expect.stringContaining('text/html'),
+    })
   expect(readdirSync(folder)).toEqual([])
 })
 

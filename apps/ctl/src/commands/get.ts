@@ -82,7 +82,9 @@ setgid back, and only with the saved owner. Otherwise the exit code is 6.
     const target = flags.output || `./${name}`
     const backups = new Backups(client, path, marks)
     // An archive shows to its reader what the permissions in a backup protect.
-    const isPrivate = format !== undefined && (await backups.exist())
+    const isPrivate =
+      format !== undefined &&
+      (await backups.exist().catch((err: unknown) => Promise.reject(new DownloadError(`reading ${path}`, err))))
     if (target === '-') {
       if (isPrivate) narrowStdout()
       await reading(() => toStdout(path, format ? client.download(path, { format }) : client.cat(path)))

@@ -3,6 +3,7 @@ import { cleanPath } from '../contract/clean-path.ts'
 import { CONTENT_TYPES } from '../contract/content-types.ts'
 import type { CallOptions, Exchange } from './exchange.ts'
 import { RestError } from './rest-error.ts'
+import { checkType } from './reverse-proxy.ts'
 import { optionEntries, queryText } from './to-query.ts'
 import type { TransportResponse } from './transport.ts'
 
@@ -42,14 +43,6 @@ export interface ContentCalls {
 export const pathParams = (path: string): Record<string, string> => {
   const [, namespace = '', ...rest] = cleanPath(path).split('/')
   return { namespace, '*': rest.join('/') }
-}
-
-/** Keeps the page of another server, such as the login form of a proxy, from being taken for content. */
-function checkType({ header }: TransportResponse, expected: string): void {
-  const [type = ''] = (header('content-type') ?? '').split(';')
-  if (type.trim() === expected) return
-  const why = `the response has the type ${JSON.stringify(type)} instead of ${expected}`
-  throw new RestError(502, `${why}: check that the address is that of a peer's REST API`)
 }
 
 async function* cat(exchange: Exchange, path: string, { offset = 0, length, signal }: CatOptions = {}) {

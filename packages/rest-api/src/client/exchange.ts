@@ -5,7 +5,7 @@ import { parseAge } from '../contract/age-headers.ts'
 import { decodeInBandError, NDJSON } from '../contract/in-band-error.ts'
 import { type Endpoint, endpointText } from './host.ts'
 import { isTransportError, RestError, responseError } from './rest-error.ts'
-import { cutByProxy, foreignError, isCutOff, isEmptySuccess, isThroughProxy } from './reverse-proxy.ts'
+import { checkType, cutByProxy, foreignError, isCutOff, isEmptySuccess, isThroughProxy } from './reverse-proxy.ts'
 import type { Transport, TransportResponse } from './transport.ts'
 
 export interface CallOptions {
@@ -177,6 +177,7 @@ export class Exchange {
     const { response, endpoint } = await this.#send(name, call)
     try {
       const text = await readAll(response.body)
+      if (response.header('content-type')?.startsWith('text/html')) checkType(response, 'application/json')
       return withToJson(codecOf(name)?.decode(parseJson(text))) as ValueOf<N>
     } catch (err) {
       throw transportError(endpoint, err)
