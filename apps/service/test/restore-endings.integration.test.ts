@@ -126,12 +126,15 @@ describe.each(['restore', 'import'])('state %s', (command) => {
   it.each([
     ['a token', [token()], [REVOKED]],
     ['no token', [], []],
-  ])('leaves out a removed account with %s, although no pin is left', async (_, before, after) => {
+  ])('gives a removed account with %s its content but no access, although no pin is left', async (_, before, after) => {
     const peer = stoppedPeer(command)
     await peer.backUp(after, 11)
     for (const _ of [1, 2]) {
-      expect(await peer.load([alice(), ...before, version, site, pinOfVersion])).toContain('alice stays removed')
-      expect(await peer.state()).toMatch(before.length > 0 ? /^\{"token":.*"revokedAt":9.*\n$/ : /^$/)
+      await peer.load([alice(), ...before, version, site, pinOfVersion])
+      const state = await peer.state()
+      for (const part of ['"name":"alice"', '{"request":', ...after.map(() => '"revokedAt":9')])
+        expect(state).toContain(part)
+      expect(state).not.toContain('site blog')
     }
   })
 

@@ -186,6 +186,7 @@ describe('no credential, link or peer that has ended gets access', { timeout: 12
         await offline(first, 'state', command, '--force', file(kind))
         start(first)
         await expectAllEnded(first)
+        expect(await adminOf(first.peer, 'removed').buckets()).toMatchObject([{ objects: 1 }])
       },
     )
 

@@ -115,11 +115,10 @@ it('a new account with the name of a removed one inherits nothing', async () => 
   const alice = await account(cluster, 'alice')
   expect(await flat(alice.history?.())).toEqual([])
   await expect(flat(alice.undo?.(operation))).rejects.toMatchObject({ code: 'OPERATION_NOT_FOUND' })
-  const errors = (await flat(cluster.undo(operation, ROOT))).map(({ error }) => error)
-  expect(errors).toEqual(Array(3).fill(expect.stringContaining('a former account named "alice"')))
-  expect(await flat(cluster.restore(once(backup), ROOT))).toMatchObject(
-    Array(3).fill({ change: 'keep', what: expect.stringContaining('removed here') }),
-  )
+  for (const attempt of [() => cluster.undo(operation, ROOT), () => cluster.restore(once(backup), ROOT)]) {
+    const errors = (await flat(attempt())).map(({ error }) => error)
+    expect(errors).toEqual(Array(3).fill(expect.stringContaining('a former account named "alice"')))
+  }
   expect(await alice.requests.account()).toEqual(expect.objectContaining({ quota: {} }))
   expect(await cidsOf(alice)).toEqual([])
   expect(() => cluster.accounts.authenticate(token.token)).toThrow('revoked')

@@ -71,15 +71,24 @@ describe.each([
     }
   })
 
-  it('leaves out an account that was removed, also the second time', async () => {
-    const { cluster: lost, backup } = await yesterday()
+  it('gives a removed account its content back, but no access, also the second time', async () => {
+    const { cluster: lost, token } = await yesterday()
+    const hers = lost.viewOf('alice', ['read', 'pin', 'unpin'])
+    await hers.pin(pinOf(second, { metadata: { [PinKey.published]: second } }))
+    await reaches(hers, (await hers.requests.set({ cid: first, name: 'shop' }, { keep: 3 })).id, 'pinned')
+    await hers.sites.set({ name: 'shop' })
+    const backup = await backupOf(lost)
+    await pass(1_000)
     await lost.accounts.remove('alice', { isForced: true })
     const backups = [stored(await backupOf(lost))]
     const cluster = await peerWith(backups)
     for (const _ of [1, 2]) {
       const steps = await flat(cluster.restore(once(backup), options))
-      expect(endedBy(steps)).toContainEqual(expect.stringContaining('alice stays removed'))
-      expect([errorsOf(steps), await cluster.accounts.list()]).toEqual([[], []])
+      expect(endedBy(steps).join().includes('removed account alice')).toBe(backups.length > 0)
+      expect([errorsOf(steps), await cluster.accounts.get('alice')]).toMatchObject([[], { usage: { pins: 3 } }])
+      expect(() => cluster.accounts.authenticate(token.token)).toThrow('revoked')
+      expect(await cluster.sites.list()).toMatchObject([{ name: 'blog' }])
+      expect(await cluster.sites.shares?.()).toMatchObject([{ cid: shared }])
       backups.length = 0
     }
   })

@@ -2,7 +2,7 @@
 
 import { accountLines, type BackupLine, scanHistory } from '@cluster/accounts'
 import { type AbortOptions, type BackupTrailer, kindOf, pinOf, type RestoreOptions } from '@cluster/interface'
-import { accountRows, claimOf, keptByMerge, REMOVED_HERE, type Step, stepOf } from '@cluster/peer-kit'
+import { accountRows, type Step } from '@cluster/peer-kit'
 import { PinTextReader } from '@cluster/pinset'
 import type { TemporaryStore } from '@cluster/replica'
 import { checked } from '@cluster/runtime/backup'
@@ -105,14 +105,14 @@ async function servedVersions(
 const WHAT: Readonly<Record<Ending['kind'], string>> = {
   token: 'token, revoked',
   suspension: 'account, suspended',
-  account: `account, ${REMOVED_HERE}`,
+  account: 'account, without access',
   link: 'a link',
 }
 
-/** What is in force already needs no report, except for a removed account, whose pins are left out. */
+/** What is in force already needs no report. */
 export const stepsOfEndings = ({ list }: Endings): readonly Step[] =>
   list
-    .filter(({ kind, isInForce }) => !isInForce || kind === 'account')
+    .filter(({ isInForce }) => !isInForce)
     .map(({ kind, subject, text }) => ({
       change: 'keep',
       pin: kind === 'link' ? pinOf(subject) : pinOf('', { name: subject }),
@@ -120,14 +120,9 @@ export const stepsOfEndings = ({ list }: Endings): readonly Step[] =>
       staysEnded: text,
     }))
 
-/** Returns the lines to restore, and a step for each request that is left out. */
-export function amendedLines(endings: Endings, lines: readonly BackupLine[]) {
-  const kept: BackupLine[] = []
-  const steps: Step[] = []
-  for (const line of lines) {
+/** The lines of accounts, tokens and requests, as they are restored. */
+export const amendedLines = (endings: Endings, lines: readonly BackupLine[]): readonly BackupLine[] =>
+  lines.flatMap((line) => {
     const amended = endings.amended(line)
-    if (amended !== undefined && !('pin' in amended)) kept.push(amended)
-    else if ('request' in line) steps.push(keptByMerge(stepOf('keep', claimOf(line.request)), REMOVED_HERE))
-  }
-  return { kept, steps }
-}
+    return amended === undefined || 'pin' in amended ? [] : [amended]
+  })

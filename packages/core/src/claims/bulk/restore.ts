@@ -83,10 +83,8 @@ async function planRestore(
     })
     return merged(requests, (await Promise.all(steps)).flat().map(withServed))
   }
-  const take = async (lines: readonly BackupLine[]) => {
-    const { kept, steps } = amendedLines(endings, lines)
-    await sort([...steps, ...(await accounts.stepsOf(kept, ofRequests))])
-  }
+  const take = async (lines: readonly BackupLine[]) =>
+    sort(await accounts.stepsOf(amendedLines(endings, lines), ofRequests))
   /** The CIDs of the meta pins in the backup. */
   const roots = new Set<CidText>()
   /** Shards and cluster DAG nodes of adds that were still running when the backup was taken. */

@@ -3,9 +3,9 @@
  * the peer knows to have ended (docs/reference/backups.md#what-stays-ended).
  */
 
-import { type AccountRecord, type RequestRecord, type TokenRecord, targetOf } from '@cluster/accounts'
+import type { AccountRecord, RequestRecord, TokenRecord } from '@cluster/accounts'
 import { ADMIN_ACCOUNT, type CidText, isPointInLog, isRecord, kindOf, type Pin, pinMarks } from '@cluster/interface'
-import { isOnlyRequested, withLinkOf } from '@cluster/peer-kit'
+import { withLinkOf } from '@cluster/peer-kit'
 import type { Line } from './copies.ts'
 import { nameKeyOf, shareKeyOf } from './digest.ts'
 import type { RestoredFile, Witness } from './witnesses.ts'
@@ -36,9 +36,8 @@ export class Endings {
   /** The revoked tokens, by ID. */
   readonly #revoked = new Map<string, TokenRecord>()
   readonly #suspendedAt = new Map<string, number>()
+  /** A removed account gets its content back, since the file may be its only record, but none of its access. */
   readonly #removed = new Set<string>()
-  /** What `amended` has seen the removed accounts request. */
-  readonly #removedContent = new Set<CidText>()
   #shares: RestoredFile['shares']
   #records: RestoredFile['records']
 
@@ -78,7 +77,6 @@ export class Endings {
   amended(line: Line): Line | undefined {
     if ('account' in line) {
       const { name, suspendedAt = this.#suspendedAt.get(name) } = line.account
-      if (this.#removed.has(name)) return undefined
       return suspendedAt === undefined ? line : { account: { ...line.account, suspendedAt } }
     }
     if ('token' in line) {
@@ -92,15 +90,15 @@ export class Endings {
       const pin = this.amendedPin(line.pin)
       return pin && (pin === line.pin ? line : { pin })
     }
-    if (!this.#removed.has(line.request.account)) return { ...line, request: this.#withShare(line.request) }
-    this.#removedContent.add(targetOf(line.request).cid)
-    return undefined
+    const { request } = line
+    const isRemoved = this.#removed.has(request.account)
+    return { ...line, request: isRemoved ? withLinkOf(undefined, request) : this.#withShare(request) }
   }
 
   amendedPin(pin: Pin): Pin | undefined {
-    if (isRecord(pin)) return this.#records.get(pin.cid)
-    // An import would give this pin to the administrator. If another account requests it, its request brings it back.
-    return this.#removedContent.has(pin.cid) && isOnlyRequested(pin) ? undefined : this.#withShare(pin)
+    if (!isRecord(pin)) return this.#withShare(pin)
+    const isOfRemoved = kindOf(pin) === 'site' && this.#removed.has(pin.metadata.account ?? '')
+    return isOfRemoved ? undefined : this.#records.get(pin.cid)
   }
 
   #withShare<T extends Pin | RequestRecord>(claim: T): T {
@@ -142,7 +140,7 @@ export class Endings {
     if (witness === undefined) return
     if (!has(witness)) {
       this.#removed.add(name)
-      this.#note(witness, 'account', name, `the account ${name} stays removed, with its pins and buckets`)
+      this.#note(witness, 'account', name, `the removed account ${name} gets no token, link or site back`)
       return
     }
     const suspendedAt = witness.accounts.get(name)?.suspendedAt
