@@ -1,7 +1,7 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { applyCommand, Transaction } from '@cluster/accounts'
-import { type AddOptions, type AddSource, ClusterError, type Pin, pinOf } from '@cluster/interface'
+import { type AddOptions, type AddSource, ClusterError, type HistoryEntry, type Pin, pinOf } from '@cluster/interface'
 import { withTrailer } from '@cluster/runtime/backup'
 import { eventually, FakeClusterApi, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -31,6 +31,8 @@ class Peer {
   readonly deps: BackupDeps
   /** The lines of accounts in a backup. */
   accountLines: readonly object[] = []
+  /** The history. */
+  readonly unpinned: Pin[] = []
   index = 0
   /** Undefined with crdt. */
   clusterId: string | undefined = 'first'
@@ -49,7 +51,11 @@ class Peer {
       },
     }
     this.deps = {
-      cluster: { add: (sources, options) => api.add(sources, options), backup: () => this.#backup() },
+      cluster: {
+        add: (sources, options) => api.add(sources, options),
+        backup: () => this.#backup(),
+        history: () => this.#history(),
+      },
       session: { pinset, status: () => ({ cluster: this.clusterId }) },
       isFollower: false,
       adviceFor: (file) => `restore ${file}`,
@@ -63,6 +69,10 @@ class Peer {
     for (const line of this.accountLines) yield `${JSON.stringify(line)}\n`
     for (const { cid, name } of this.pins.values()) yield `${JSON.stringify({ cid, name })}\n`
     if (this.failure) throw this.failure
+  }
+
+  async *#history(): AsyncIterable<readonly HistoryEntry[]> {
+    yield this.unpinned.map((pin) => ({ change: 'unpin', pin }) as HistoryEntry)
   }
 
   #backup(): AsyncIterable<string> {
@@ -210,6 +220,7 @@ it('the pinned copy of a backup lacks only the S3 keys, and has a valid checksum
     { isPinned: true },
     {
       cluster: {
+        async *history() {},
         backup: () => backupOf(key + token, pins),
         async *add(sources) {
           for await (const source of sources as AsyncIterable<AddSource>)
@@ -231,7 +242,7 @@ it('backups that are dated in the future neither delay nor displace a new one', 
   mkdirSync(peer.folder)
   for (const name of [...old, ...future]) writeFileSync(join(peer.folder, name), '')
   await peer.after(0)
-  expect(peer.files()).toEqual([old[1], at('1000'), ...future])
+  expect(peer.files()).toEqual([old[1], at('1000'), ...future.flatMap((name) => [name, `${name}.superseded`])])
   expect((await peer.status()).lastSuccessMs).toBe(peer.clock.now())
 })
 
@@ -329,6 +340,10 @@ describe.each([
   it.each<[string, (peer: Peer) => void, Partial<BackupDeps>?]>([
     ['has unpinned everything', (peer) => Object.assign(peer, { index: 6 }).pins.clear()],
     ['has rejoined a cluster that has its pins', (peer) => [peer.loseLog(), peer.pin([A, B, C]), peer.index--]],
+    [
+      'has rejoined a cluster whose history has the removal of a pin',
+      (peer) => [peer.loseLog(), peer.pin([A, B]), peer.unpinned.push(pinOf(C))],
+    ],
     ['is a follower', (peer) => peer.loseLog(), { isFollower: true }],
   ])('that %s reports no loss', async (_, change, deps) => {
     const peer = await withPins(deps)
@@ -337,6 +352,49 @@ describe.each([
     await peer.after(60_000)
     expect(await peer.status()).toMatchObject({ unrestored: undefined, error: undefined })
   })
+})
+
+describe('after a former log has had its clock ahead', () => {
+  async function corrected(): Promise<Peer> {
+    const peer = new Peer()
+    await peer.after(0)
+    peer.pin([A])
+    await peer.after(60_000)
+    renameSync(join(peer.folder, interimAt('1001')), join(peer.folder, interimAt('1201')))
+    peer.loseLog()
+    peer.pin([A, B])
+    await peer.after(60_000)
+    return peer
+  }
+
+  it('a loss marks the backup that was written last', async () => {
+    const peer = await corrected()
+    peer.loseLog()
+    peer.clusterId = 'third'
+    await peer.after(60_000)
+    expect(peer.files().filter((name) => name.endsWith('.unrestored'))).toEqual([`${interimAt('1002')}.unrestored`])
+  })
+
+  it('an unpin is no loss, and the misdated backup goes in its turn', async () => {
+    const peer = await corrected()
+    peer.pins.delete(A)
+    peer.restart()
+    await peer.after(60_000)
+    expect((await peer.status()).unrestored).toBeUndefined()
+    for (const _ of [11, 12, 13, 14]) await peer.after(HOUR_MS)
+    expect(peer.files()).toEqual([at('1303'), at('1403')])
+  })
+})
+
+it('the first backup of a log, which shows what that log has had, outlasts the next', async () => {
+  const peer = new Peer()
+  await peer.after(0)
+  peer.loseLog()
+  for (const cid of [A, B, C]) {
+    peer.pin([cid])
+    await peer.after(60_000)
+  }
+  expect(peer.files()).toEqual([interimAt('1001'), interimAt('1003'), at('1000')])
 })
 
 it('the last backup of a former log, which may alone record a revocation, stays as long as a scheduled one', async () => {
@@ -356,29 +414,40 @@ it.each([
   ['an older object', 1, true],
   ['that object', 2, false],
   ['a newer object', 3, false],
-])("a backup with a key's object stays only if the restored key has an older one: %s", async (_, time, stays) => {
-  const objectOf = (createdAt: number) => ({
-    ...{ id: `${createdAt}`.repeat(32), account: 'admin', cid: [A, B, C][createdAt - 1] ?? '', name: '', createdAt },
-    ...{ metadata: {}, origins: [], mode: 'recursive' as const, replicationFactorMin: -1, replicationFactorMax: -1 },
-    entry: {
-      kind: 'object' as const,
-      bucket: 'photos',
-      key: 'a',
-      modifiedAt: createdAt,
-      size: 1,
-      etag: '',
-      headers: {},
-    },
-  })
-  const peer = new Peer()
-  peer.accountLines = [{ request: objectOf(2), allocations: [] }]
-  await peer.after(0)
-  const tx = new Transaction({ rows: new Map(), getSync: () => undefined })
-  applyCommand(tx, 1, { type: 'put', how: 'restore', request: objectOf(time), allocations: [], ignoresQuota: true })
-  Object.assign(peer.deps.session, {
-    accountLog: { rows: new Map(tx.rowWrites.map(({ key, value }) => [key, value])) },
-  })
-  peer.loseLog()
-  await peer.after(60_000)
-  expect((await peer.status()).unrestored).toBe(stays ? join(peer.folder, at('1000')) : undefined)
-})
+  ['its removal in the history', 2, false, true],
+])(
+  "a backup with a key's object stays only if the restored key has an older one: %s",
+  async (_, time, stays, isRemoved = false) => {
+    const objectOf = (createdAt: number) => ({
+      ...{ id: `${createdAt}`.repeat(32), account: 'admin', cid: [A, B, C][createdAt - 1] ?? '', name: '', createdAt },
+      ...{ metadata: {}, origins: [], mode: 'recursive' as const, replicationFactorMin: -1, replicationFactorMax: -1 },
+      entry: {
+        kind: 'object' as const,
+        bucket: 'photos',
+        key: 'a',
+        modifiedAt: createdAt,
+        size: 1,
+        etag: '',
+        headers: {},
+      },
+    })
+    const peer = new Peer()
+    peer.accountLines = [{ request: objectOf(2), allocations: [] }]
+    await peer.after(0)
+    const tx = new Transaction({ rows: new Map(), getSync: () => undefined })
+    applyCommand(tx, 1, { type: 'put', how: 'restore', request: objectOf(time), allocations: [], ignoresQuota: true })
+    if (isRemoved)
+      applyCommand(tx, 2, { type: 'remove', account: 'admin', id: objectOf(2).id, operation: '0123456789ab unpin' })
+    const stored = new Map(tx.rowWrites.map(({ key, value }) => [key, value]))
+    const rows = {
+      get: (key: string) => stored.get(key),
+      async *scan({ gt = '', lt = '' }) {
+        yield [...stored].filter(([key]) => key > gt && key < lt)
+      },
+    }
+    Object.assign(peer.deps.session, { accountLog: { rows } })
+    peer.loseLog()
+    await peer.after(60_000)
+    expect((await peer.status()).unrestored).toBe(stays ? join(peer.folder, at('1000')) : undefined)
+  },
+)

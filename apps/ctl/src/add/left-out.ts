@@ -51,7 +51,7 @@ const CONFIG_MARKS: PeerFolder['marks'] = [['service.json'], ['cluster.lock', 'r
 
 /** Its folders whose names a user's folder may have too, with the peer's files in them. */
 const SHARED = new Map([
-  ['backups', /^(pins|interim)-\d{8}T\d{6}Z\.backup(\.tmp|\.unrestored)?$/],
+  ['backups', /^(pins|interim)-\d{8}T\d{6}Z\.backup(\.tmp|\.unrestored|\.superseded)?$/],
   ['webhooks', /^(CURRENT|LOCK|LOG(\.old)?|MANIFEST-\d+|\d{6,}\.(log|ldb|dbtmp))$/],
 ])
 

@@ -1,6 +1,5 @@
 /** Says how to get a lost pinset back. */
 
-import { systemClock } from '@cluster/runtime'
 import { modeOf } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import type { ConfigWarning } from '../config/warning.ts'
@@ -29,7 +28,7 @@ export async function missingDataWarning(
   const { folder } = modeOf(config)
   if (config.cluster.follower_mode || (await folder.hasContent())) return undefined
   // The backups report an unreadable directory themselves.
-  const backup = await newestGoodBackup(config.cluster.backup_folder, systemClock.now()).catch(() => undefined)
+  const backup = await newestGoodBackup(config.cluster.backup_folder).catch(() => undefined)
   if (backup === undefined || backup.trailer.pins === 0) return undefined
   return {
     text: `${folder.path} has no pinset, but this peer has a backup from ${backup.trailer.time}`,

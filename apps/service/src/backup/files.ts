@@ -10,6 +10,8 @@ import { fromDisk, isMissing } from '@cluster/runtime/files'
 
 /** The suffix of an empty file that marks the backup of a pinset that this peer has lost. */
 export const UNRESTORED = '.unrestored'
+/** The suffix of an empty file that marks a backup which a wrong clock has dated after one that was written later. */
+export const SUPERSEDED = '.superseded'
 
 /**
  * Matches names such as `pins-20261220T181448Z.backup`. The time is in UTC. An interim backup has a time too, so that a
@@ -20,12 +22,16 @@ export const nameOf = (kind: 'pins' | 'interim', ms: number): string =>
   `${kind}-${new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '')}.backup`
 export const timeOf = (name: string): number => Date.parse(name.replace(NAME, '$1-$2-$3T$4:$5:$6Z'))
 export const isInterim = (name: string): boolean => name.startsWith('interim-')
+/** Newest first. A scheduled backup deletes the interim one, so an interim one of the same second is newer. */
+export const compareNames = (a: string, b: string): number =>
+  timeOf(b) - timeOf(a) || Number(isInterim(b)) - Number(isInterim(a))
 
 export interface Listing {
-  /** Newest first. */
+  /** By their names, the newest first. */
   readonly all: readonly string[]
-  /** Those of `all` that are marked. */
+  /** Those of `all` that have each mark. */
   readonly unrestored: readonly string[]
+  readonly superseded: readonly string[]
   /** What interrupted backups have left. */
   readonly partial: readonly string[]
 }
@@ -35,13 +41,11 @@ export async function listBackups(folder: string): Promise<Listing> {
   const names: readonly string[] = await fromDisk(folder, () =>
     readdir(folder).catch((err: unknown) => (isMissing(err) ? [] : Promise.reject(err))),
   )
-  // A scheduled backup deletes the interim one, so an interim one of the same second is newer.
-  const all = names
-    .filter((name) => NAME.test(name))
-    .sort((a, b) => timeOf(b) - timeOf(a) || Number(isInterim(b)) - Number(isInterim(a)))
+  const all = names.filter((name) => NAME.test(name)).sort(compareNames)
   return {
     all,
     unrestored: all.filter((name) => names.includes(name + UNRESTORED)),
+    superseded: all.filter((name) => names.includes(name + SUPERSEDED)),
     partial: names.filter((name) => name.endsWith('.tmp') && NAME.test(name.slice(0, -'.tmp'.length))),
   }
 }
@@ -89,12 +93,10 @@ export interface GoodBackup {
   readonly trailer: BackupTrailer
 }
 
-/** The newest backup whose checksum is right. Throws DISK_FAILED. */
-export async function newestGoodBackup(folder: string, now: number): Promise<GoodBackup | undefined> {
-  const { all } = await listBackups(folder)
-  // A scheduled backup that a wrong clock has dated in the future may be old. An interim one is deleted by the next.
-  const plausible = all.filter((name) => isInterim(name) || timeOf(name) <= now)
-  for (const name of new Set([...plausible, ...all])) {
+/** The backup that was written last, of those whose checksum is right. Throws DISK_FAILED. */
+export async function newestGoodBackup(folder: string): Promise<GoodBackup | undefined> {
+  const { all, superseded } = await listBackups(folder)
+  for (const name of [...all.filter((each) => !superseded.includes(each)), ...superseded]) {
     const file = join(folder, name)
     const trailer = await fromDisk(file, () =>
       checkBackup(createReadStream(file), file).catch((err: unknown) => {

@@ -22,37 +22,41 @@ import {
   pinMarks,
   type StateReader,
 } from '@cluster/interface'
-import { systemClock } from '@cluster/runtime'
 import { onDisk, writeDurably } from '@cluster/runtime/files'
 import type { ServiceConfig } from '../config/schema.ts'
 import { listBackups, newestGoodBackup, UNRESTORED } from './files.ts'
+import { type RemovalDeps, Removals } from './removals.ts'
 
-type State = Pick<ConsensusSession, 'accountLog'> & { readonly pinset: Pick<StateReader, 'get'> }
+interface LossDeps extends RemovalDeps {
+  readonly session: Pick<ConsensusSession, 'accountLog'> & { readonly pinset: Pick<StateReader, 'get'> }
+}
 
 const mark = (file: string): Promise<void> => onDisk(file, () => writeDurably(file + UNRESTORED, ''))
 
 /** For a stopped peer whose pinset was replaced. Its next start removes the mark if nothing is missing. Never rejects. */
 export async function markNewestBackup({ cluster }: ServiceConfig, logger: Logger): Promise<void> {
   if (cluster.follower_mode || cluster.backup_interval === 0) return
-  await newestGoodBackup(cluster.backup_folder, systemClock.now())
+  await newestGoodBackup(cluster.backup_folder)
     .then((newest) => newest && mark(newest.file))
     .catch((err: unknown) => logger.warn('cannot protect the newest pinset backup', { err }))
 }
 
 export class LostBackups {
   readonly #folder: string
-  readonly #state: State
+  readonly #state: LossDeps['session']
+  readonly #removals: Removals
   readonly #clock: Clock
   /** For each marked backup, a claim that the state lacks. Until that returns, the file need not be read again. */
   readonly #lacking = new Map<string, Line>()
 
-  constructor(folder: string, state: State, clock: Clock) {
+  constructor(folder: string, deps: LossDeps) {
     this.#folder = folder
-    this.#state = state
-    this.#clock = clock
+    this.#state = deps.session
+    this.#clock = deps.clock
+    this.#removals = new Removals(deps)
   }
 
-  /** Marks the backup of another log if the state lacks any of its pins, versions or objects. */
+  /** Marks the backup of another log if the state has lost any of its pins, versions or objects. */
   async markIfLost(file: string, signal: AbortSignal): Promise<void> {
     if (await this.#lacksAny(file, signal)) await mark(file)
   }
@@ -73,11 +77,12 @@ export class LostBackups {
   }
 
   async #lacksAny(file: string, signal: AbortSignal): Promise<boolean> {
+    const isLost = async (line: Line) => (await this.#lacks(line)) && !(await this.#removals.includes(line, signal))
     const known = this.#lacking.get(file)
-    if (known !== undefined && (await this.#lacks(known))) return true
+    if (known !== undefined && (await isLost(known))) return true
     for await (const lines of linesOfBackup(createReadStream(file, { signal }), file))
       for (const line of lines) {
-        if (!(await this.#lacks(line))) continue
+        if (!(await isLost(line))) continue
         this.#lacking.set(file, line)
         return true
       }

@@ -19,15 +19,25 @@ import {
   type Pinset,
 } from '@cluster/interface'
 import { saveBackup } from '@cluster/runtime/backup'
-import { makeFolder, onDisk } from '@cluster/runtime/files'
-import { isInterim, lastTimeIn, listBackups, nameOf, newestGoodBackup, timeOf, trailerOf } from './files.ts'
+import { makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
+import {
+  compareNames,
+  isInterim,
+  lastTimeIn,
+  listBackups,
+  nameOf,
+  newestGoodBackup,
+  SUPERSEDED,
+  timeOf,
+  trailerOf,
+} from './files.ts'
 import { LostBackups } from './loss.ts'
 import type { BackupSettings } from './section.ts'
 import { errorFileIn } from './status.ts'
 import { withoutSecrets } from './without-secrets.ts'
 
 export interface BackupDeps {
-  readonly cluster: Required<Pick<ClusterApi, 'backup' | 'add'>>
+  readonly cluster: Required<Pick<ClusterApi, 'backup' | 'add' | 'history'>>
   readonly session: Pick<ConsensusSession, 'sync' | 'accountLog'> & {
     readonly pinset: Pick<Pinset, 'appliedIndex' | 'count' | 'get'>
     status(): { readonly cluster: string | undefined }
@@ -68,7 +78,7 @@ export class BackupSchedule {
   constructor(deps: BackupDeps, settings: BackupSettings) {
     this.#deps = deps
     this.#settings = settings
-    this.#lost = new LostBackups(settings.folder, deps.session, deps.clock)
+    this.#lost = new LostBackups(settings.folder, deps)
   }
 
   /** Does what is due. Returns false if that has to wait for the cluster. Records errors instead of throwing them. */
@@ -108,7 +118,7 @@ export class BackupSchedule {
   async #open(signal: AbortSignal): Promise<void> {
     const { session, isFollower, adviceFor, clock, logger } = this.#deps
     const { folder } = this.#settings
-    const newest = await newestGoodBackup(folder, clock.now())
+    const newest = await newestGoodBackup(folder)
     // Within one log, what the pinset lacks has been unpinned.
     if (newest !== undefined && this.#isOfThisLog(newest.trailer)) this.#savedIndex = newest.trailer.index
     else if (newest !== undefined && !isFollower) {
@@ -151,33 +161,50 @@ export class BackupSchedule {
       })
   }
 
-  /** Writes a backup, reads it back, and then deletes the former interim one of this log. Returns its name. */
+  /** Writes a backup, reads it back, and then deletes the interim ones that it replaces. Returns its name. */
   async #save(kind: 'pins' | 'interim', ms: number, signal: AbortSignal): Promise<string> {
     const { cluster, session, configFolder, clock } = this.#deps
     const { folder } = this.#settings
     await onDisk(folder, () => makeFolder(folder))
     await requireSpace(folder, session.pinset.count * PIN_BYTES)
-    const { all, unrestored } = await listBackups(folder)
-    const superseded: string[] = []
-    for (const other of all.filter((each) => isInterim(each) && !unrestored.includes(each))) {
-      const trailer = await trailerOf(join(folder, other))
-      // That of a former log may be the only record of a revocation.
-      if (trailer === undefined || this.#isOfThisLog(trailer)) superseded.push(other)
-    }
-    const staying = [...unrestored, ...all.filter((other) => isInterim(other) && !superseded.includes(other))]
+    const { all, unrestored, superseded } = await listBackups(folder)
+    const replaced = (await this.#replaceable(all, kind)).filter((other) => !unrestored.includes(other))
+    const staying = [...unrestored, ...all.filter((other) => isInterim(other) && !replaced.includes(other))]
     let name = nameOf(kind, ms)
     // After a quick restart, or with a clock that resumes from its last time, a backup that must stay has this name.
     for (let later = ms + 1_000; staying.includes(name); later += 1_000) name = nameOf(kind, later)
     this.#savedIndex = (await saveBackup(cluster.backup({ signal }), join(folder, name))).index
     this.#savedAt = clock.monotonic()
     await rm(errorFileIn(configFolder), { force: true })
-    await this.#remove(superseded.filter((other) => other !== name))
+    await onDisk(folder, async () => {
+      await rm(join(folder, name + SUPERSEDED), { force: true })
+      const misdated = all.filter((other) => compareNames(other, name) < 0 && !superseded.includes(other))
+      for (const other of misdated) await writeDurably(join(folder, other + SUPERSEDED), '')
+    })
+    await this.#remove(replaced.filter((other) => other !== name))
     return name
+  }
+
+  /**
+   * The interim backups that the next backup replaces. That of a former log may be the only record of a revocation. The
+   * first backup of this log shows a later restore what the log has had, and so what it has removed.
+   */
+  async #replaceable(all: readonly string[], next: 'pins' | 'interim'): Promise<readonly string[]> {
+    const damaged: string[] = []
+    const own: { readonly name: string; readonly index: number }[] = []
+    for (const name of all) {
+      const trailer = await trailerOf(join(this.#settings.folder, name))
+      if (trailer === undefined) damaged.push(name)
+      else if (this.#isOfThisLog(trailer)) own.push({ name, index: trailer.index })
+    }
+    const later = own.sort((a, b) => a.index - b.index).slice(next === 'interim' ? 1 : 0)
+    return [...damaged, ...later.map(({ name }) => name)].filter(isInterim)
   }
 
   async #remove(names: readonly string[]): Promise<void> {
     const { folder } = this.#settings
-    for (const name of names) await onDisk(folder, () => rm(join(folder, name), { force: true }))
+    for (const name of names.flatMap((each) => [each, each + SUPERSEDED]))
+      await onDisk(folder, () => rm(join(folder, name), { force: true }))
   }
 }
 

@@ -3,7 +3,7 @@
 export { restorePins } from './bulk/restore.ts'
 export { type DefaultsDeps, ReplicationDefaults } from './defaults/service.ts'
 export { ReplicationSetting } from './defaults/setting.ts'
-export type { StoredBackup } from './endings/index.ts'
+export type { Line, StoredBackup } from './endings/index.ts'
 export { isPastForMajority } from './expiry/expiry.ts'
 export { claimHandlers } from './handlers.ts'
 export { planAllocation } from './pin.ts'
