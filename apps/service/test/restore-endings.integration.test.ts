@@ -46,6 +46,18 @@ const REVOKED = token({ revokedAt: 9 })
 const YESTERDAY = [alice(), token(), version, site, shared, pinOfVersion]
 /** Everything has ended, except for the account and its pins. */
 const TODAY = [alice({ suspendedAt: 8 }), REVOKED, version, takedown, { cid: A }, pinOfVersion]
+const timeAt = (hour: number) => `2020-12-20T${hour}:00:00Z`
+const writtenAt = (hour: number, pin: object) => ({ ...pin, timestamp: timeAt(hour) })
+/** A second version of the blog, a second site and a link, all written after `version`. */
+const C = 'QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn'
+const second = {
+  ...version,
+  request: { ...version.request, id: 'e'.repeat(32), cid: C, createdAt: Date.parse(timeAt(11)) },
+}
+const pinOfSecond = { cid: C, metadata: { 'pin-requested-by': `${C} alice` } }
+const shop = writtenAt(13, record(TAKEDOWN, 'site shop', 'site', { account: 'alice', generation: '1', name: 'shop' }))
+const OLD = [alice(), version, site, pinOfVersion]
+const NEW = [alice(), version, second, site, shop, writtenAt(12, shared), pinOfSecond, pinOfVersion]
 const say = () => undefined
 
 function stoppedPeer(command: string, config = goldenText('service.json')) {
@@ -121,6 +133,69 @@ describe.each(['restore', 'import'])('state %s', (command) => {
     const state = await peer.state()
     for (const part of ['pin-published', 'site blog', '"name":"alice"']) expect(state).toContain(part)
     expect(state).not.toMatch(/revokedAt|suspendedAt/)
+  })
+
+  it.each([true, false])('ends nothing by a state that an older file has made (own backup: %s)', async (hasBackup) => {
+    const peer = stoppedPeer(command)
+    if (hasBackup) await peer.backUp(NEW, 14)
+    await peer.load(OLD)
+    for (const _ of [1, 2]) {
+      expect(await peer.load(NEW, { hour: 14 })).not.toContain('have ended')
+      for (const part of ['pin-published', 'site blog', 'site shop']) expect(await peer.state()).toContain(part)
+      await (await peer.stored()).clean()
+    }
+  })
+
+  it('keeps removed what a state has had of a newer file, and says how to start it again', async () => {
+    const peer = stoppedPeer(command)
+    await peer.load([alice(), version, pinOfVersion])
+    expect(await peer.load(NEW, { hour: 14 })).toMatch(/stay so: 1\n {2}site blog stays removed\n.*sites add/)
+    for (const part of ['pin-published', 'site shop']) expect(await peer.state()).toContain(part)
+  })
+
+  it('takes no suspension or takedown from a state that the file has left behind', async () => {
+    const peer = stoppedPeer(command)
+    await peer.load([alice({ suspendedAt: 8 }), version, site, takedown, pinOfVersion])
+    const file = NEW.filter((line) => line !== shop)
+    expect(await peer.load(file, { hour: 14 })).not.toContain('have ended')
+    expect(await peer.state()).not.toMatch(/suspendedAt|takedown/)
+  })
+
+  it('ends nothing by a former log in which a pin was not shared yet', async () => {
+    const peer = stoppedPeer(command)
+    await peer.backUp([alice(), version, { cid: A }, pinOfVersion], 10, 'former')
+    expect(await peer.load(NEW, { hour: 14 })).not.toContain('have ended')
+  })
+
+  it('revives nothing by a file that a wrong clock has dated after its endings', async () => {
+    const peer = stoppedPeer(command)
+    await peer.backUp(YESTERDAY, 15)
+    await peer.backUp(TODAY, 11, 'restored')
+    await peer.load(YESTERDAY, { hour: 15 })
+    expectEnded(await peer.state())
+  })
+
+  it('revives nothing by a file whose writes a wrong clock has dated after its endings', async () => {
+    const peer = stoppedPeer(command)
+    await peer.backUp([alice({ suspendedAt: 8 }), version, second, writtenAt(12, { cid: A })], 10, 'restored')
+    await peer.load(NEW.with(3, writtenAt(13, site)), { hour: 14 })
+    expect(await peer.state()).toContain('"suspendedAt":8')
+    expect(await peer.state()).not.toMatch(/pin-published|site blog/)
+  })
+
+  it('keeps a link stopped whose pin only an earlier backup of a log has', async () => {
+    const peer = stoppedPeer(command)
+    await peer.backUp(NEW, 15, 'restored')
+    await peer.backUp(OLD, 16, 'restored')
+    await peer.load(NEW, { hour: 14 })
+    expect(await peer.state()).not.toMatch(/pin-published|site shop|site blog/)
+  })
+
+  it('names no newer pinset backup if the file is the unrestored one', async () => {
+    const peer = stoppedPeer(command)
+    writeFileSync(`${await peer.backUp(NEW, 14)}.unrestored`, '')
+    await peer.backUp(OLD, 15, 'restored')
+    expect(await peer.load(NEW, { hour: 14 })).not.toContain('newer')
   })
 
   it.each([

@@ -32,17 +32,24 @@ export const isLaterInLog = (copy: LogPosition, earlier: LogPosition): boolean =
 
 /**
  * A warning for each log of which a peer has a newer pinset backup, with other content than the file that it is about to
- * restore. The empty backups that follow a loss do not count. Without `file`, any backup may be newer.
+ * restore. The empty backups that follow a loss do not count. Without `given`, or if that is dated after
+ * `nowMs`, any backup of another log may be newer.
  */
 export function newerBackupWarnings(
   backups: readonly PinsetBackup[],
   given?: LogPosition & Pick<BackupTrailer, 'time' | 'sha256'>,
+  nowMs = 0,
 ): readonly string[] {
-  const file = given ?? { cluster: null, index: 0, time: new Date(0).toISOString(), sha256: '' }
-  const what = given ? 'a newer pinset backup' : 'a pinset backup that may be newer'
+  const file = given ?? { cluster: null, index: 0, time: '', sha256: '' }
+  const isDated = Date.parse(file.time) <= nowMs
+  const what = isDated ? 'a newer pinset backup' : 'a pinset backup that may be newer'
   const isOfLog = ({ cluster }: LogPosition) => cluster !== null && cluster === file.cluster
+  // The backups that follow an unrestored one lack its pins, which is the reason to restore it.
+  const isAdvised = backups.some(({ sha256, isUnrestored }) => isUnrestored && sha256 === file.sha256)
   const isNewer = (backup: PinsetBackup) =>
-    isOfLog(backup) ? backup.index > file.index : Date.parse(backup.time) > Date.parse(file.time)
+    isOfLog(backup)
+      ? backup.index > file.index
+      : (backup.isUnrestored || !isAdvised) && (!isDated || Date.parse(backup.time) > Date.parse(file.time))
   const isEmpty = (backup: PinsetBackup) =>
     backup.pins === 0 && backup.format === BACKUP_FORMAT && !isLaterInLog(backup, file)
   const newer = backups.filter((backup) => isNewer(backup) && !isEmpty(backup))
@@ -52,6 +59,10 @@ export function newerBackupWarnings(
     .filter(({ sha256 }) => sha256 !== file.sha256)
     .map(({ file, time }) => `warning: the peer has ${what}, of ${time}: ${file}`)
 }
+
+/** Follows the list of what a restore leaves ended. */
+export const RESTART_ADVICE =
+  'To give access again, use "ipfs-cluster-ctl" with "sites add", "publish --stored", "accounts resume" or "tokens create".'
 
 export const BACKUP_FORMAT = 1
 /** Only a backup with accounts has this format, so that releases before 1.0.0 (format 3) can read all others. */

@@ -116,6 +116,7 @@ export {
   isPointInLog,
   newerBackupWarnings,
   type PinsetBackup,
+  RESTART_ADVICE,
   type RestoreOptions,
 } from './backup.ts'
 export {

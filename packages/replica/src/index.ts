@@ -44,9 +44,10 @@ export { createUndo, type Undo } from './create-undo.ts'
 export { formerPin, type StoredEntry } from './history/entry.ts'
 export { migrateTrash } from './history/former-trash.ts'
 export { type GracePeriod, isStartedBy } from './history/grace-periods.ts'
-export { type AutoGcState, History } from './history/history.ts'
+export { type AutoGcState, History, storedEntries } from './history/history.ts'
 export {
   type HistoryStores,
+  levelHistoryStores,
   memoryHistoryStores,
   type TemporaryStore,
 } from './history/stores.ts'

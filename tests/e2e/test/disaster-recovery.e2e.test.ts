@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
+import { enableGateway } from '../src/gateway.ts'
 import { addText, pinnedEverywhere, unpin } from '../src/pins.ts'
 import { getJson, statusOf } from '../src/small-disk.ts'
 import { backupOf, state } from '../src/state.ts'
@@ -80,6 +81,28 @@ it('a peer that has lost its log prints the command that brings back its names a
   await peer.ctlOk('get', '-o', restored, versions.split('\n')[1] ?? '')
   expect(await readFile(join(restored, 'diary'), 'utf8')).toBe('Tuesday')
   await within(30_000, [peer], async () => expect(await peer.ctl('health')).toMatchObject({ code: 0 }))
+})
+
+it('an import does not share again what was the last write of the export, and has been unpinned since', async () => {
+  await using cluster = await TestCluster.create()
+  const peer = await cluster.addPeer({ ipfs: 'embedded' })
+  await enableGateway(peer, { serve: 'published' })
+  await cluster.startFixed()
+  const [letter, exported] = [join(cluster.folder, 'letter'), join(cluster.folder, 'export')]
+  await writeFile(letter, 'Dear Bob')
+  await peer.ctlOk('publish', letter)
+  await peer.ctlOk('publish', letter, '--name', 'blog')
+  await peer.stop()
+  await peer.service(['state', 'export', '-f', exported])
+  peer.start()
+  await peer.ready()
+  await peer.ctlOk('sites', 'rm', 'blog')
+  for (const name of ['blog', 'letter']) await peer.ctlOk('pin', 'rm', '--yes', name)
+  await peer.stop()
+  // Only the history is left to show that this state has had them.
+  await rm(join(peer.setup.folder, 'backups'), { recursive: true })
+  const { stdout } = await peer.service(['state', 'import', '--force', exported])
+  for (const ending of ['stays stopped', 'site blog stays removed']) expect(stdout).toContain(ending)
 })
 
 it('a restore of an older file names the newer pinset backup, which stays until its versions are back', async () => {

@@ -142,7 +142,8 @@ async function warnOfNewerBackups(client: RestClient, trailer: BackupTrailer): P
     if (isUnknownRoute(err)) return []
     throw err
   })
-  for (const warning of newerBackupWarnings(backups, trailer)) process.stderr.write(`${escapeForTerminal(warning)}\n`)
+  for (const warning of newerBackupWarnings(backups, trailer, Date.now()))
+    process.stderr.write(`${escapeForTerminal(warning)}\n`)
 }
 
 async function warnIfOtherCluster(client: RestClient, trailer: BackupTrailer): Promise<void> {

@@ -1,4 +1,4 @@
-import { ADMIN_ACCOUNT, type BackupTrailer, type RestoredPin } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type BackupTrailer, RESTART_ADVICE, type RestoredPin } from '@cluster/interface'
 import { escapeForTerminal } from './escape.ts'
 import { countOf } from './human.ts'
 
@@ -108,7 +108,7 @@ export const linkLines = (count: number): readonly string[] =>
   )
 
 export const endedLines = (count = 0): readonly string[] =>
-  ifAny(count, `Tokens, accounts and links that have ended since the backup, and stay so: ${count}`)
+  ifAny(count, `Tokens, accounts and links that have ended since the backup, and stay so: ${count}\n${RESTART_ADVICE}`)
 
 export const NOT_RECORDED =
   'warning: the contacted peer or the leader keeps no history, so there is no undo, and unpinned content can be garbage-collected immediately'

@@ -5,6 +5,7 @@ import {
   copyOfBackup,
   digestOf,
   Endings,
+  formerLines,
   type Line,
   lineOfRecord,
   type PinsetCopy,
@@ -16,11 +17,14 @@ import {
 } from '@cluster/core'
 import {
   type BackupTrailer,
+  type DataFolder,
   escapeControls,
   isClusterError,
   type Logger,
   newerBackupWarnings,
+  RESTART_ADVICE,
 } from '@cluster/interface'
+import { systemClock } from '@cluster/runtime'
 import { storedBackups } from '../backup/files.ts'
 import { modeOf } from '../config/consensus.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
@@ -36,40 +40,33 @@ export interface PeerCopies {
   onUnreadable(name: string, err: unknown): void
 }
 
-/**
- * When a former state was set aside cannot be told, since renaming it again resets that time. A peer has one log after
- * the other, so the time at which it began orders them too. A copy of the directory keeps only the modification time.
- */
-function beginningOf(path: string): number {
-  const { birthtimeMs, mtimeMs } = statSync(path)
-  return Math.min(birthtimeMs || mtimeMs, mtimeMs)
-}
-
 export async function copiesOf(peer: LoadedPeer, logger: Logger): Promise<PeerCopies> {
-  const { folder } = modeOf(peer.config)
+  const { folder, name: mode } = modeOf(peer.config)
   const state = storedStateOf(peer, logger)
   const onUnreadable = (file: string, err: unknown) => {
     // Go has no tokens, accounts or links.
     if (!isClusterError(err, 'GO_DATA')) logger.warn('a restore ignores unreadable data', { file, err })
   }
-  const copyOf = async (name: string, old?: number): Promise<PinsetCopy> => ({
-    name,
-    timeMs: old === undefined ? Number.POSITIVE_INFINITY : beginningOf(name),
+  const copyOf = async (data: DataFolder, old?: number): Promise<PinsetCopy> => ({
+    name: data.path,
+    // Setting a state aside renames its directory, which sets the change time.
+    timeMs: old === undefined ? Number.POSITIVE_INFINITY : statSync(data.path).ctimeMs,
     ...(await state.position(old)),
     async *lines() {
-      const reader = new PinTextReader({ file: name, withAccounts: true })
+      const reader = new PinTextReader({ file: data.path, withAccounts: true })
       for await (const text of state.lines({ old })) yield reader.read(Buffer.from(text)).map(lineOfRecord)
     },
+    formerLines: () => formerLines(data, { hasRequests: mode === 'raft', logger }),
   })
   const backups = await storedBackups(peer.config.cluster.backup_folder, logger)
   const all = backups.map(copyOfBackup)
-  const add = (path: string, old?: number) =>
-    copyOf(path, old).then(
+  const add = (data: DataFolder, old?: number) =>
+    copyOf(data, old).then(
       (copy) => all.push(copy),
-      (err: unknown) => onUnreadable(path, err),
+      (err: unknown) => onUnreadable(data.path, err),
     )
-  if (await folder.hasContent()) await add(folder.path)
-  for (const { path } of folder.backups()) await add(path, Number(path.split('.').at(-1)))
+  if (await folder.hasContent()) await add(folder)
+  for (const former of folder.backups()) await add(former, Number(former.path.split('.').at(-1)))
   return { backups, all, onUnreadable }
 }
 
@@ -89,7 +86,7 @@ export async function judgeFile(
   const time = new Date(timeOfFile(file)).toISOString()
   return {
     endings: new Endings(file, await witnessesOf(file, all, { onUnreadable })),
-    warnings: newerBackupWarnings(backups, { cluster: null, index: 0, ...trailer, sha256, time }),
+    warnings: newerBackupWarnings(backups, { cluster: null, index: 0, ...trailer, sha256, time }, systemClock.now()),
   }
 }
 
@@ -111,4 +108,5 @@ export const endingLines = ({ list }: Endings): readonly string[] =>
     : [
         `tokens, accounts and links that have ended since, and stay so: ${list.length}`,
         ...list.map(({ text }) => `  ${escapeControls(text)}`),
+        RESTART_ADVICE,
       ]

@@ -73,6 +73,19 @@ export interface EntryRange extends AbortOptions {
   readonly isNewestFirst?: boolean
 }
 
+/** The entries that have been written to the store of a history. */
+export async function* storedEntries(
+  level: Level,
+  { after = 0, through, isNewestFirst, signal }: EntryRange = {},
+): AsyncGenerator<StoredEntry[]> {
+  const range = { gt: entryKey(after), lte: entryKey(through ?? Number.MAX_SAFE_INTEGER) }
+  await using iterator = level.iterator({ ...range, reverse: isNewestFirst === true })
+  for (let chunk = await iterator.nextv(CHUNK); chunk.length > 0; chunk = await iterator.nextv(CHUNK)) {
+    signal?.throwIfAborted()
+    yield chunk.map(([key, value]) => decodeEntry(key, value))
+  }
+}
+
 /**
  * The undo history (docs/operations/undo.md). It stores the pins that were unpinned or overwritten, keyed by log index,
  * and the grace periods of removed roots. `PinState` flushes the history before writing the pinset to disk. So if a
@@ -264,14 +277,9 @@ export class History implements StateJournal {
     return this.#writing
   }
 
-  async *entries({ after = 0, through, isNewestFirst, signal }: EntryRange = {}): AsyncGenerator<StoredEntry[]> {
+  async *entries(range: EntryRange = {}): AsyncGenerator<StoredEntry[]> {
     await this.flush()
-    const range = { gt: entryKey(after), lte: entryKey(through ?? Number.MAX_SAFE_INTEGER) }
-    await using iterator = this.#level.iterator({ ...range, reverse: isNewestFirst === true })
-    for (let chunk = await iterator.nextv(CHUNK); chunk.length > 0; chunk = await iterator.nextv(CHUNK)) {
-      signal?.throwIfAborted()
-      yield chunk.map(([key, value]) => decodeEntry(key, value))
-    }
+    yield* storedEntries(this.#level, range)
   }
 
   /** Drops the oldest entries that exceed the limits. Returns how many were dropped early because of the size limit. */

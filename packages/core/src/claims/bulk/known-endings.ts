@@ -16,7 +16,7 @@ import { spoolGuard } from './plan.ts'
 export interface JudgedBackup {
   readonly trailer: BackupTrailer | undefined
   readonly endings: Endings
-  /** Marks the step of a version that its site may serve again. */
+  /** Decides the step of a version that its site has served until a loss. */
   withServed(step: Step): Step
   /** The bytes of the backup. */
   read(): AsyncIterable<Uint8Array>
@@ -96,9 +96,9 @@ async function servedVersions(
       if (request !== undefined && served.has(nameKeyOf(request))) removed.add(shareKeyOf(request))
   return (step) => {
     const { name, request: { account, id } = {} } = step.pin
-    const wasServed =
-      account !== undefined && served.has(nameKeyOf({ account, name })) && !removed.has(`${account} ${id}`)
-    return wasServed ? { ...step, wasServed } : step
+    if (account === undefined || !served.has(nameKeyOf({ account, name }))) return step
+    if (!removed.has(`${account} ${id}`)) return { ...step, wasServed: true }
+    return step.change === 'add' ? { change: 'keep', pin: step.pin, what: 'removed since' } : step
   }
 }
 

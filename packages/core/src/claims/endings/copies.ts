@@ -11,11 +11,13 @@ export type Lines = AsyncIterable<readonly Line[]>
 export interface PinsetCopy extends Pick<BackupTrailer, 'cluster' | 'index'> {
   /** For messages. */
   readonly name: string
-  /** Orders the copies of different logs. It is Infinity for the current state. */
+  /** By the peer's clock, the copy has not changed since. It is Infinity for the current state. */
   readonly timeMs: number
   /** The state of a running peer, which a restore changes instead of replacing it. */
   readonly isRunning?: boolean
   lines(): Lines
+  /** For the state of a stopped peer: the former pins and requests in its history. */
+  formerLines?(): Lines
 }
 
 export interface StoredBackup extends PinsetBackup {

@@ -1,14 +1,15 @@
 /**
  * The filter through which `restore`, `state restore` and `state import` pass a file, so that it revives nothing that
- * the peer knows to have ended (docs/reference/backups.md#what-stays-ended).
+ * the peer knows to have ended (docs/reference/backups.md#what-stays-ended). A copy has ended only what it lacks
+ * and can be shown to have had.
  */
 
 import type { AccountRecord, RequestRecord, TokenRecord } from '@cluster/accounts'
-import { ADMIN_ACCOUNT, type CidText, isPointInLog, isRecord, kindOf, type Pin, pinMarks } from '@cluster/interface'
+import { ADMIN_ACCOUNT, isPointInLog, isRecord, kindOf, type Pin, pinMarks } from '@cluster/interface'
 import { withLinkOf } from '@cluster/peer-kit'
 import type { Line } from './copies.ts'
-import { nameKeyOf, shareKeyOf } from './digest.ts'
-import type { RestoredFile, Witness } from './witnesses.ts'
+import { nameKeyOf, shareKeyOf, writtenAt } from './digest.ts'
+import { predates, type RestoredFile, type Witness } from './witnesses.ts'
 
 /** A point in which the result differs from the file. */
 export interface Ending {
@@ -30,6 +31,10 @@ function grantOf(site: Pin): Pin | undefined {
   return isGranted ? { ...site, metadata } : undefined
 }
 
+const hasHad = ({ isOfSameLog, overlap }: Witness, claim: Pin | RequestRecord): boolean =>
+  isOfSameLog || overlap.includes(claim)
+const isRelated = ({ isOfSameLog, overlap }: Witness): boolean => isOfSameLog || overlap.isRelated
+
 export class Endings {
   readonly list: Ending[] = []
   readonly #file: RestoredFile
@@ -38,27 +43,36 @@ export class Endings {
   readonly #suspendedAt = new Map<string, number>()
   /** A removed account gets its content back, since the file may be its only record, but none of its access. */
   readonly #removed = new Set<string>()
-  #shares: RestoredFile['shares']
-  #records: RestoredFile['records']
+  readonly #shares: RestoredFile['shares']
+  readonly #records: RestoredFile['records']
+  /** Those that may be newer than the file. The file's own log comes last, since any other may stem from it. */
+  readonly #witnesses: readonly Witness[]
 
   /** In a merge, the file may be from the other side of a split brain, whose log has the same ID but other entries. */
   constructor(file: RestoredFile, witnesses: readonly Witness[], { merges = false } = {}) {
     this.#file = file
-    this.#shares = file.shares
+    this.#shares = new Map(file.shares)
     this.#records = new Map(file.records)
     // A revocation is final, so the age of its witness does not matter.
     for (const witness of witnesses) this.#learnRevocations(witness)
-    const newer = witnesses.filter(({ isNewer, copy }) => isNewer || copy.isRunning)
+    this.#witnesses = witnesses
+      .filter(({ isOutdated }) => !isOutdated)
+      .sort((a, b) => Number(a.isOfSameLog) - Number(b.isOfSameLog))
     const tokens = Map.groupBy(file.tokens.values(), ({ account }) => account)
     for (const account of file.accounts.values()) {
       const own = tokens.get(account.name)?.filter(({ createdAt }) => createdAt >= account.createdAt) ?? []
-      this.#learnAccount(account, own, newer, merges)
+      this.#learnAccount(account, own, merges)
     }
-    const heir = newer.find(({ descends }) => descends)
     // A restore leaves the links of a running cluster as they are (bulk/lost-links.ts).
-    if (heir?.copy.isRunning) return
-    if (heir !== undefined) this.#learnLinks(heir)
-    for (const witness of newer.slice(0, heir ? newer.indexOf(heir) + 1 : undefined)) this.#learnTakedowns(witness)
+    if (this.#witnesses.some((witness) => witness.copy.isRunning && isRelated(witness))) return
+    const heir = this.#heir()
+    for (const [key, share] of new Map([...(heir?.shares ?? []), ...file.shares])) this.#learnShare(key, share)
+    for (const [cid, pin] of new Map([...(heir?.records ?? []), ...file.records])) {
+      if (kindOf(pin) === 'site') this.#learnSite(pin)
+      else if (heir?.records.has(cid) === false && hasHad(heir, pin)) this.#records.delete(cid)
+      else if (!isTakedown(pin)) this.#records.set(cid, heir?.records.get(cid) ?? pin)
+    }
+    this.#learnTakedowns()
   }
 
   /** The revoked tokens that the file lacks. They stay on record, or else a later file would revive them. */
@@ -102,7 +116,29 @@ export class Endings {
   }
 
   #withShare<T extends Pin | RequestRecord>(claim: T): T {
-    return this.#shares === this.#file.shares ? claim : withLinkOf(this.#shares.get(shareKeyOf(claim)), claim)
+    const key = shareKeyOf(claim)
+    const share = this.#shares.get(key)
+    return share === this.#file.shares.get(key) ? claim : withLinkOf(share, claim)
+  }
+
+  /** The witness whose further links are kept, and which may lift a takedown. An export, which may be newer, has none. */
+  #heir(): Witness | undefined {
+    const { trailer } = this.#file
+    if (trailer === undefined || !isPointInLog(trailer)) return undefined
+    return this.#witnesses.find(
+      (witness) =>
+        witness.isOfSameLog || (witness.isCurrent && isRelated(witness) && !predates(witness, 0, this.#file)),
+    )
+  }
+
+  /**
+   * The witnesses that decide about something. The peer's present log is its last, so it decides alone if it `knows`.
+   * The order of the others cannot be told, so an ending in any of them counts.
+   */
+  #deciding(knows: (witness: Witness) => boolean): readonly Witness[] {
+    const knowing = this.#witnesses.filter(knows)
+    const current = knowing.find(({ isCurrent }) => isCurrent)
+    return current === undefined ? knowing : [current]
   }
 
   #note({ copy }: Witness, kind: Ending['kind'], subject: string, text: string): void {
@@ -124,65 +160,86 @@ export class Endings {
     }
   }
 
-  /** The newest witness that has the account, or that has removed it, decides. */
-  #learnAccount(
-    account: AccountRecord,
-    tokens: readonly TokenRecord[],
-    newer: readonly Witness[],
-    merges: boolean,
-  ): void {
+  #learnAccount(account: AccountRecord, tokens: readonly TokenRecord[], merges: boolean): void {
     const { name, createdAt } = account
     const has = ({ accounts }: Witness) => accounts.get(name)?.createdAt === createdAt
     // The tokens of a removed account stay on record, in every later log too.
-    const hasHad = (witness: Witness) =>
+    const hadIt = (witness: Witness) =>
       tokens.length > 0 ? tokens.some(({ id }) => witness.tokens.has(id)) : witness.isOfSameLog && !merges
-    const witness = newer.find((each) => has(each) || hasHad(each))
-    if (witness === undefined) return
-    if (!has(witness)) {
+    const deciding = this.#deciding((witness) => has(witness) || hadIt(witness))
+    const remover = deciding.find((witness) => !has(witness))
+    if (remover !== undefined) {
       this.#removed.add(name)
-      this.#note(witness, 'account', name, `the removed account ${name} gets no token, link or site back`)
+      this.#note(remover, 'account', name, `the removed account ${name} gets no token, link or site back`)
       return
     }
-    const suspendedAt = witness.accounts.get(name)?.suspendedAt
-    if (suspendedAt === undefined || account.suspendedAt !== undefined) return
-    this.#suspendedAt.set(name, suspendedAt)
-    this.#note(witness, 'suspension', name, `the account ${name} stays suspended`)
-  }
-
-  /** The links become those of `heir`. But an export may be the newer of the two, so it gains no link and keeps its takedowns. */
-  #learnLinks(heir: Witness): void {
-    const { shares, records, trailer } = this.#file
-    const isOlder = trailer !== undefined && isPointInLog(trailer)
-    this.#shares = new Map([...heir.shares].filter(([key]) => isOlder || shares.has(key)))
-    for (const [key, { cid }] of shares)
-      if (!heir.shares.has(key)) this.#note(heir, 'link', cid, `the link to ${cid} stays stopped`)
-    this.#records = new Map(isOlder ? [] : [...records].filter(([, pin]) => kindOf(pin) !== 'site'))
-    for (const [cid, pin] of records)
-      if (servedName(pin) !== undefined && servedName(heir.records.get(cid)) === undefined)
-        this.#note(heir, 'link', cid, `${pin.name} stays removed`)
-    for (const [cid, pin] of heir.records) {
-      const isTaken = records.has(cid) || (isOlder && !isTakedown(pin))
-      const kept = isTaken ? this.#withoutNewVersions(heir, pin) : undefined
-      if (kept !== undefined) this.#records.set(cid, kept)
+    for (const witness of account.suspendedAt === undefined ? deciding : []) {
+      const suspendedAt = witness.accounts.get(name)?.suspendedAt
+      if (suspendedAt === undefined || predates(witness, suspendedAt, this.#file)) continue
+      this.#suspendedAt.set(name, suspendedAt)
+      this.#note(witness, 'suspension', name, `the account ${name} stays suspended`)
+      return
     }
   }
 
-  /** A restore adds no version to a site, since that version may have been removed to end its link. */
-  #withoutNewVersions(heir: Witness, pin: Pin): Pin | undefined {
-    const name = servedName(pin)
-    const key = nameKeyOf(pin.metadata)
-    const isServed = (cid: CidText) => heir.versions.get(key)?.includes(cid)
-    if (name === undefined || (this.#file.versions.get(key) ?? []).every(isServed)) return pin
-    const fix = `To serve ${JSON.stringify(name)} again, use "ipfs-cluster-ctl sites add"`
-    this.#note(heir, 'link', pin.cid, `${pin.name} goes offline, because the backup has other versions of it. ${fix}`)
-    return grantOf(pin)
+  #learnShare(key: string, share: Pin | RequestRecord): void {
+    const isInFile = this.#file.shares.has(key)
+    const deciding = this.#deciding((witness) => (isInFile ? hasHad(witness, share) : isRelated(witness)))
+    const stopper = deciding.find(({ shares }) => !shares.has(key))
+    if (stopper === undefined) return void this.#shares.set(key, deciding[0]?.shares.get(key) ?? share)
+    if (this.#shares.delete(key)) this.#note(stopper, 'link', share.cid, `the link to ${share.cid} stays stopped`)
   }
 
-  #learnTakedowns(witness: Witness): void {
-    for (const [cid, pin] of witness.records) {
-      if (!isTakedown(pin) || this.#records.has(cid)) continue
-      this.#records.set(cid, pin)
-      this.#note(witness, 'link', cid, `${pin.name} stays in force`)
+  #learnSite(site: Pin): void {
+    const { cid } = site
+    const isInFile = this.#file.records.has(cid)
+    const versions = this.#file.versions.get(nameKeyOf(site.metadata)) ?? []
+    const deciding = this.#deciding((witness) =>
+      isInFile ? [site, ...versions].some((claim) => hasHad(witness, claim)) : isRelated(witness),
+    )
+    const remover = deciding.find(({ records }) => servedName(records.get(cid)) === undefined)
+    let kept: Pin | undefined = site
+    if (remover !== undefined) {
+      kept = remover.records.get(cid)
+      if (isInFile && servedName(site) !== undefined) this.#note(remover, 'link', cid, `${site.name} stays removed`)
+    } else {
+      const [witness] = deciding
+      const theirs = witness?.records.get(cid) ?? site
+      const isLater = witness?.isOfSameLog || writtenAt(theirs) >= writtenAt(site)
+      if (isLater && (servedName(site) !== undefined || witness === this.#heir())) kept = theirs
+      kept = this.#withoutEndedVersions(kept, deciding)
     }
+    if (kept === undefined) this.#records.delete(cid)
+    else this.#records.set(cid, kept)
+  }
+
+  /** A site gets no version that may have been removed to end its link, nor one that was never public at its address. */
+  #withoutEndedVersions(site: Pin, deciding: readonly Witness[]): Pin | undefined {
+    const name = servedName(site)
+    const key = nameKeyOf(site.metadata)
+    const wasServed = nameKeyOf(this.#file.records.get(site.cid)?.metadata ?? {}) === key
+    const versions = this.#file.versions.get(key) ?? []
+    const remover = deciding.find((witness) =>
+      versions.some(
+        (version) =>
+          !witness.versions.get(key)?.some(({ cid }) => cid === version.cid) &&
+          (!wasServed || hasHad(witness, version)),
+      ),
+    )
+    if (name === undefined || remover === undefined) return site
+    this.#note(remover, 'link', site.cid, `${site.name} goes offline, because the backup has other versions of it`)
+    return grantOf(site)
+  }
+
+  #learnTakedowns(): void {
+    for (const witness of this.#witnesses)
+      for (const [cid, pin] of witness.records) {
+        // The timestamp of a pin is rounded down to a second.
+        if (!isTakedown(pin) || this.#records.has(cid) || predates(witness, writtenAt(pin) + 999, this.#file)) continue
+        if (!this.#deciding((each) => each === witness || isRelated(each)).some(({ records }) => records.has(cid)))
+          continue
+        this.#records.set(cid, pin)
+        this.#note(witness, 'link', cid, `${pin.name} stays in force`)
+      }
   }
 }

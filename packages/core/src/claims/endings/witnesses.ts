@@ -1,8 +1,8 @@
 /** Finds out how the copies that a peer has relate to a file that it is about to restore. */
 
 import { type AbortOptions, type BackupTrailer, isLaterInLog, isPointInLog } from '@cluster/interface'
-import type { PinsetCopy } from './copies.ts'
-import { type Digest, digestOf } from './digest.ts'
+import type { Lines, PinsetCopy } from './copies.ts'
+import { type Digest, digestOf, Overlap } from './digest.ts'
 
 export interface RestoredFile extends Digest {
   /** An export has none. */
@@ -12,14 +12,13 @@ export interface RestoredFile extends Digest {
 /** The last copy of one log. */
 export interface Witness extends Digest {
   readonly copy: PinsetCopy
-  readonly isNewer: boolean
-  /** Whether it is a later point in the log that the file was taken from. */
+  /** Whether its log is the peer's present one. */
+  readonly isCurrent: boolean
+  /** Whether it is a later point in the log that the file was taken from, and so has had all of the file. */
   readonly isOfSameLog: boolean
-  /**
-   * Whether its log has had the file's pins, itself or by a restore. Only then has it ended what it lacks: a peer that
-   * has started empty after a loss lacks everything.
-   */
-  descends: boolean
+  /** Whether the file is known to be newer. */
+  readonly isOutdated: boolean
+  readonly overlap: Overlap
 }
 
 export interface WitnessOptions extends AbortOptions {
@@ -34,39 +33,57 @@ export const timeOfFile = ({ trailer, lastWriteMs }: RestoredFile): number =>
 const shareLog = (a: Pick<PinsetCopy, 'cluster'>, b: Pick<PinsetCopy, 'cluster'>): boolean =>
   a.cluster !== null && a.cluster === b.cluster
 
-/** Newest first. The copies of a log all get its latest time, since within a log the index is surer than a clock. */
-function inOrder(copies: readonly PinsetCopy[]): readonly PinsetCopy[] {
-  const timeOf = (copy: PinsetCopy) =>
-    Math.max(copy.timeMs, ...copies.filter((other) => shareLog(copy, other)).map(({ timeMs }) => timeMs))
-  return copies
-    .map((copy) => ({ ...copy, timeMs: timeOf(copy) }))
-    .sort((a, b) => Number(b.isRunning ?? 0) - Number(a.isRunning ?? 0) || b.timeMs - a.timeMs || b.index - a.index)
-}
+/**
+ * Whether the file has a write that came after all writes of a copy, and after the time `ms` in that copy. A copy that
+ * is dated before one of its own writes has met a wrong clock, so its times prove nothing.
+ */
+export const predates = (
+  { copy, lastWriteMs, isOfSameLog }: Pick<Witness, 'copy' | 'lastWriteMs' | 'isOfSameLog'>,
+  ms: number,
+  file: Digest,
+): boolean => !isOfSameLog && lastWriteMs <= copy.timeMs && Math.max(ms, lastWriteMs) < file.lastWriteMs
 
-/** Returns the witnesses, newest first. */
+/** Logs without an ID have indexes that overlap, so the time must agree. */
+const continues = (copy: PinsetCopy, { trailer }: RestoredFile): boolean =>
+  trailer !== undefined &&
+  isLaterInLog(copy, trailer) &&
+  (copy.cluster !== null || copy.timeMs >= Date.parse(trailer.time))
+
+/** Puts the last copy of each log before its others. Of two at the same index, the earlier time is the closer one. */
+const inOrder = (copies: readonly PinsetCopy[]): readonly PinsetCopy[] =>
+  copies.toSorted(
+    (a, b) => Number(b.isRunning ?? 0) - Number(a.isRunning ?? 0) || b.index - a.index || a.timeMs - b.timeMs,
+  )
+
+/** Returns a witness for each log, and for each copy whose log has no ID. */
 export async function witnessesOf(
   file: RestoredFile,
   copies: readonly PinsetCopy[],
   { onUnreadable, signal }: WitnessOptions,
 ): Promise<readonly Witness[]> {
-  const { trailer } = file
+  const current = copies.find(({ timeMs }) => timeMs === Number.POSITIVE_INFINITY)
   const witnesses: Witness[] = []
   for (const copy of inOrder(copies)) {
     const later = witnesses.find((witness) => shareLog(witness.copy, copy) && witness.copy.index >= copy.index)
-    if (later?.descends) continue
-    const digest = await digestOf(copy.lines(), file.writes).catch((err: unknown) => {
-      signal?.throwIfAborted()
-      if (copy.isRunning) throw err
-      onUnreadable(copy.name, err)
-    })
-    if (digest === undefined) continue
-    if (later !== undefined) {
-      later.descends = digest.hasCommonWrite
-      continue
-    }
-    const isOfSameLog = trailer !== undefined && isLaterInLog(copy, trailer)
-    const isNewer = trailer !== undefined && shareLog(copy, trailer) ? isOfSameLog : copy.timeMs >= timeOfFile(file)
-    witnesses.push({ ...digest, copy, isNewer, isOfSameLog, descends: isOfSameLog || digest.hasCommonWrite })
+    // An earlier copy only adds to what its log has had.
+    if (later !== undefined && (later.isOfSameLog || later.isOutdated)) continue
+    const overlap = later?.overlap ?? new Overlap(file)
+    const read = (lines: Lines) =>
+      digestOf(lines, overlap).catch((err: unknown) => {
+        signal?.throwIfAborted()
+        if (copy.isRunning) throw err
+        onUnreadable(copy.name, err)
+      })
+    const digest = await read(copy.lines())
+    if (digest !== undefined && copy.formerLines !== undefined) await read(copy.formerLines())
+    if (digest === undefined || later !== undefined) continue
+    const isCurrent = current !== undefined && (copy === current || shareLog(copy, current))
+    const witness = { ...digest, copy, overlap, isCurrent, isOfSameLog: continues(copy, file) }
+    const isOutdated =
+      file.trailer !== undefined && shareLog(copy, file.trailer)
+        ? !witness.isOfSameLog && !copy.isRunning
+        : predates(witness, copy.timeMs, file)
+    witnesses.push({ ...witness, isOutdated })
   }
   return witnesses
 }
