@@ -10,10 +10,19 @@ export interface BackupTrailer {
   readonly time: string
   /** Hex-encoded SHA-256 of all bytes before this line. */
   readonly sha256: string
+  /** Only if an administrator has removed a peer. Release 2.0.0 ignores it. */
+  readonly admissions?: BackupAdmissions | undefined
+}
+
+/** The peers that the cluster has admitted and removed (docs/internals/join-tokens.md#after-a-removal). */
+export interface BackupAdmissions {
+  /** The fingerprint of the cluster secret. */
+  readonly secretId: string
+  readonly counts: Readonly<Record<string, number>>
 }
 
 /** A pinset backup that a peer has written by itself. */
-export interface PinsetBackup extends Omit<BackupTrailer, 'format'> {
+export interface PinsetBackup extends Omit<BackupTrailer, 'format' | 'admissions'> {
   readonly format: number
   /** The path on the peer's machine. */
   readonly file: string
@@ -77,11 +86,20 @@ export const isAccountLine = (line: unknown): line is object =>
     ([key, value]) => ['account', 'token', 'request'].includes(key) && typeof value === 'object',
   )
 
+/** A count must leave room for later changes. */
+const isCount = (count: unknown): boolean => typeof count === 'number' && count >= 0 && count === (count | 0)
+
+function isAdmissions(value: unknown): value is BackupAdmissions {
+  const { secretId, counts }: Partial<Record<keyof BackupAdmissions, unknown>> = value ?? {}
+  if (typeof secretId !== 'string' || typeof counts !== 'object' || counts === null) return false
+  return Object.entries(counts).every(([peer, count]) => /^\w{1,128}$/.test(peer) && isCount(count))
+}
+
 /** Parses a trailer. Returns undefined for a pin line. Throws if a newer version wrote the backup. */
 export const backupTrailerOf = (line: unknown): BackupTrailer | undefined => {
   if (typeof line !== 'object' || line === null || !('backup' in line)) return undefined
   const trailer = line.backup as Partial<Record<keyof BackupTrailer, unknown>> | null // each key is checked below
-  const { format, cluster, index, pins, time, sha256 } = trailer ?? {}
+  const { format, cluster, index, pins, time, sha256, admissions } = trailer ?? {}
   if (typeof format === 'number' && format > BACKUP_FORMAT_WITH_ACCOUNTS)
     throw new TypeError(
       `unsupported format ${format} (this version reads formats up to ${BACKUP_FORMAT_WITH_ACCOUNTS}): use the version that wrote it`,
@@ -92,10 +110,11 @@ export const backupTrailerOf = (line: unknown): BackupTrailer | undefined => {
     typeof index !== 'number' ||
     typeof pins !== 'number' ||
     typeof time !== 'string' ||
-    typeof sha256 !== 'string'
+    typeof sha256 !== 'string' ||
+    (admissions !== undefined && !isAdmissions(admissions))
   )
     throw new TypeError('the last line is not a valid backup trailer')
-  return { format, cluster, index, pins, time, sha256 }
+  return { format, cluster, index, pins, time, sha256, ...(admissions && { admissions }) }
 }
 
 export interface BulkOptions {
@@ -115,7 +134,7 @@ export interface RestoreOptions extends BulkOptions {
   readonly merges?: boolean
   /** Unpins the pins that are not in the backup. By default they are kept. */
   readonly removesOthers?: boolean
-  /** Fails with ACCESS_DENIED, and changes nothing, if the backup has a valid access token that the cluster lacks. */
+  /** Fails with ACCESS_DENIED, and changes nothing, if the backup has a valid access token that the cluster lacks. Admits no peer. */
   readonly refusesNewTokens?: boolean
   /** Overrides the minimum replication factor of the restored pins. Pins with factor -1 keep that factor. */
   readonly replicationMin?: number | undefined

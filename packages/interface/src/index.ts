@@ -108,6 +108,7 @@ export type { BlockedPins, PinFault } from './api/replica-json.ts'
 export {
   BACKUP_FORMAT,
   BACKUP_FORMAT_WITH_ACCOUNTS,
+  type BackupAdmissions,
   type BackupTrailer,
   type BulkOptions,
   backupTrailerOf,

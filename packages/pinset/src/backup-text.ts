@@ -7,7 +7,7 @@ import { accountLineOf, PinTextReader, pinLines } from './pin-text.ts'
 /** Yields `accountLines` and the pins of `view` as the text of a backup file, and closes `view` afterwards. */
 export async function* backupText(
   view: PinsetView,
-  facts: Pick<BackupTrailer, 'cluster' | 'time'>,
+  facts: Pick<BackupTrailer, 'cluster' | 'time' | 'admissions'>,
   options: Parameters<PinsetView['records']>[0],
   accountLines?: AsyncIterable<string>,
 ): AsyncGenerator<string> {

@@ -33,7 +33,7 @@ export const isAccountText = (text: string): boolean => /^\{"(account|token|requ
  */
 export async function* withTrailer(
   lines: AsyncIterable<string>,
-  trailer: Omit<BackupTrailer, 'format' | 'pins' | 'sha256'>,
+  { admissions, ...trailer }: Omit<BackupTrailer, 'format' | 'pins' | 'sha256'>,
 ): AsyncGenerator<string> {
   const hash = createHash('sha256')
   let pins = 0
@@ -44,7 +44,8 @@ export async function* withTrailer(
     else for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) pins++
     yield text
   }
-  const backup: BackupTrailer = { format, ...trailer, pins, sha256: hash.digest('hex') }
+  // `isBackupText` looks for the other keys at the start of the line.
+  const backup: BackupTrailer = { format, ...trailer, pins, sha256: hash.digest('hex'), admissions }
   yield `${JSON.stringify({ backup })}\n`
 }
 

@@ -115,3 +115,19 @@ it('rejects an unterminated line after 16 MiB without buffering it', async () =>
   await expect(checkBackup(endless(), 'b')).rejects.toThrow('a line exceeds the maximum length')
   expect([sent, concat.mock.calls.length]).toEqual([17, 0])
 })
+
+it('reads the admissions of a backup only if each count can be kept and raised', async () => {
+  const counts = fc.dictionary(fc.stringMatching(/^[a-zA-Z1-9]{1,52}$/), fc.nat(), { noNullPrototype: true })
+  const read = async (admissions: unknown) => {
+    const { backup } = JSON.parse((await backupOf([])).toString())
+    return checkBackup(from([Buffer.from(`${JSON.stringify({ backup: { ...backup, admissions } })}\n`)]), 'b')
+  }
+  await fc.assert(
+    fc.asyncProperty(counts, async (counts) => {
+      expect((await read({ secretId: 's', counts })).admissions).toEqual({ secretId: 's', counts })
+    }),
+  )
+  const invalid = [null, { a: -1 }, { a: 0.5 }, { a: '1' }, { a: Number.MAX_SAFE_INTEGER }, { '': 1 }]
+  for (const admissions of [null, 1, { counts: {} }, ...invalid.map((counts) => ({ secretId: 's', counts }))])
+    await expect(read(admissions)).rejects.toMatchObject({ code: 'BACKUP_DAMAGED' })
+})

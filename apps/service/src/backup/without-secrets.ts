@@ -7,8 +7,8 @@ import { checkBackup, isAccountText, withTrailer } from '@cluster/runtime/backup
  * whereas a token is only stored as a hash. Throws BACKUP_DAMAGED.
  */
 export async function* withoutSecrets(file: string): AsyncGenerator<Uint8Array> {
-  const { cluster, time, index } = await checkBackup(createReadStream(file), file)
-  for await (const text of withTrailer(keptLines(file), { cluster, time, index })) yield Buffer.from(text)
+  const { cluster, time, index, admissions } = await checkBackup(createReadStream(file), file)
+  for await (const text of withTrailer(keptLines(file), { cluster, time, index, admissions })) yield Buffer.from(text)
 }
 
 /** `withTrailer` takes the lines of accounts and of pins in separate chunks. */

@@ -1,6 +1,14 @@
 import { createHash } from 'node:crypto'
 import { type Endings, importPins, initialVoters, lineOfRecord, type PinOverrides } from '@cluster/core'
-import { ClusterError, type ErrorData, errorText, isClusterError, type Logger, type PeerId } from '@cluster/interface'
+import {
+  type BackupTrailer,
+  ClusterError,
+  type ErrorData,
+  errorText,
+  isClusterError,
+  type Logger,
+  type PeerId,
+} from '@cluster/interface'
 import { checkBackup } from '@cluster/runtime/backup'
 import type { Rereadable } from '@cluster/runtime/rereadable'
 import { modeOf } from '../config/consensus.ts'
@@ -30,14 +38,18 @@ export interface ImportRequest {
   logger: Logger
 }
 
+/** Undefined for an export. */
+export const trailerOfImport = (input: Rereadable): Promise<BackupTrailer | undefined> =>
+  checkBackup(input.read(), input.name).catch((err: unknown) =>
+    isClusterError(err, 'BACKUP_DAMAGED') ? undefined : Promise.reject(err),
+  )
+
 /** Reads the input, which may be an export or a backup, and compares it with what the peer has on record. */
 export async function judgeImport(copies: PeerCopies, input: Rereadable): Promise<Judgement> {
   const { name } = input
   const hash = createHash('sha256')
   for await (const chunk of input.read()) hash.update(chunk)
-  const trailer = await checkBackup(input.read(), name).catch((err: unknown) =>
-    isClusterError(err, 'BACKUP_DAMAGED') ? undefined : Promise.reject(err),
-  )
+  const trailer = await trailerOfImport(input)
   const lines = async function* () {
     for await (const records of importPins(input.read(), { file: name, withAccounts: true }))
       yield records.map((record) => {

@@ -4,9 +4,10 @@ import { openRereadable } from '@cluster/runtime/rereadable'
 import type { Session } from '../commands/base-command.ts'
 import { during } from '../failure.ts'
 import { Prompt } from '../prompt.ts'
-import { applicableEndings, importState, judgeImport } from './import.ts'
+import { applicableEndings, importState, judgeImport, trailerOfImport } from './import.ts'
 import { copiesOf, endingLines } from './known-endings.ts'
 import { peerIdsIn } from './peer-ids.ts'
+import { restoreRemovals } from './stored-state.ts'
 import { withStoppedPeer } from './with-peer.ts'
 
 const QUESTION = 'The pinset (state) of this peer will be replaced. Continue? [y/n]:'
@@ -60,6 +61,8 @@ export async function runImport(command: ImportCommand): Promise<void> {
       if (judged) print([...endingLines(judged.endings), ...judged.warnings])
       const endings = judged && (await during(IMPORTING, async () => applicableEndings(peer, judged.endings)))
       if (!isStdin && !(await isConfirmed())) return
+      const trailer = source && (await during(IMPORTING, () => trailerOfImport(source)))
+      await during(IMPORTING, () => restoreRemovals(peer, [trailer, ...copies.backups], logger))
       const [input, name] = source ? [source.read(), source.name] : [prompt.rest(), 'stdin']
       const request = { peer, input, name, overrides, allowEmpty, allowsPublicBackups, endings, logger }
       const count = await during(IMPORTING, () => importState(request))

@@ -30,7 +30,7 @@ import { hasAccounts } from '../upgrade/accounts-marker.ts'
 import { amendedRecords, copiesOf, endingLines, judgeFile } from './known-endings.ts'
 import { withRequestFactors } from './request-factors.ts'
 import { type Factors, isSkipped, RestoreNotes, withFactors, withoutExpired } from './restored-pins.ts'
-import { storedStateOf } from './stored-state.ts'
+import { restoreRemovals, storedStateOf } from './stored-state.ts'
 import { withStoppedPeer } from './with-peer.ts'
 
 const ACCOUNTS_NOTE =
@@ -74,6 +74,7 @@ export async function runRestore(command: RestoreCommand): Promise<void> {
     const question = 'The pinset (state) of this peer will be replaced. Continue? [y/n]:'
     if (!session.force && !(await confirm(input, output, question)))
       throw new UsageError('not confirmed: nothing was restored. In a script, add --force')
+    await during('restoring state', () => restoreRemovals(peer, [trailer, ...copies.backups], logger))
     const next = await during('restoring state', () =>
       storedStateOf(peer, logger, command.allowsPublicBackups).restore(
         amendedRecords(endings, recordsOf(backup, factors)),

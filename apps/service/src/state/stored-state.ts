@@ -1,6 +1,6 @@
 import { existsSync, statSync } from 'node:fs'
 import { UsageError } from '@cluster/cli'
-import { initialVoters } from '@cluster/core'
+import { initialVoters, restoreAdmissions } from '@cluster/core'
 import { type BackupTrailer, isClusterError, type Logger, type PeerId, type StateReader } from '@cluster/interface'
 import { markNewestBackup } from '../backup/loss.ts'
 import { type CrdtMode, modeOf, type RaftMode } from '../config/consensus.ts'
@@ -53,6 +53,21 @@ export function storedStateOf(
     import: (pins) => state.import(checked(pins)).then(marked),
     restore: (pins) => state.restore(checked(pins)).then(marked),
   }
+}
+
+/** Call this before the pinset is replaced, so that the peers that these backups know as removed stay out. */
+export async function restoreRemovals(
+  { config }: LoadedPeer,
+  backups: readonly (Pick<BackupTrailer, 'time' | 'admissions'> | undefined)[],
+  logger: Logger,
+): Promise<void> {
+  const { name, folder } = modeOf(config)
+  if (name === 'raft')
+    await restoreAdmissions(
+      folder.path,
+      backups.filter((backup) => backup !== undefined),
+      logger,
+    )
 }
 
 /**

@@ -15,7 +15,7 @@ import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import type { PublishDeps } from '@cluster/publishing'
 import type { Capacity, History, Throttle, Undo } from '@cluster/replica'
 import type { Holdings } from '../holdings/service.ts'
-import type { BackupGuard, PeerNames } from '../membership/peers/index.ts'
+import type { Admissions, BackupGuard, PeerNames } from '../membership/peers/index.ts'
 import type { Placement } from '../placement/index.ts'
 import type { StatusService } from '../status/index.ts'
 import type { StoredBackup } from './endings/copies.ts'
@@ -54,6 +54,7 @@ export type BulkDeps = WriteDeps & {
   readonly holdings: Pick<Holdings, 'ask' | 'verdicts'>
   readonly peerNames: Pick<PeerNames, 'nameOf'>
   readonly backupGuard: Pick<BackupGuard, 'assertMaySave'>
+  readonly admissions: Pick<Admissions, 'forBackup' | 'restore'>
   readonly pinsetBackups: () => Promise<readonly StoredBackup[]>
   /** Opens a point-in-time view of the whole pinset. The caller must close it. */
   readonly view: (options: AbortOptions) => Promise<PinsetView>

@@ -1,4 +1,4 @@
-import { basename, dirname, join } from 'node:path'
+import { join } from 'node:path'
 import {
   type AbortOptions,
   type Clock,
@@ -41,6 +41,7 @@ import type { PeerPorts } from './peer-adapters.ts'
 import { PeerFacts } from './peer-facts.ts'
 import type { ConsensusContext, ConsensusFactory, PeerOptions } from './peer-options.ts'
 import { replicationGuard } from './releases.ts'
+import { admissionFileBeside } from './stored-admissions.ts'
 import { WebhooksSlot } from './webhooks-slot.ts'
 
 /** What `@cluster/webhooks` needs from a peer, besides its API and its session. */
@@ -267,8 +268,7 @@ function storesIn(folder: DataFolder | undefined, deps: { clock: Clock; logger: 
     ...replicaStoresIn(folder, deps),
     files: jsonFilesIn(path),
     blockIndexFolder: join(path, 'block-index'),
-    // A removed machine knows the secret whichever pinset follows, so this file is beside the directory.
-    admissionFile: { files: jsonFilesIn(dirname(path)), name: `${basename(path)}.admissions` },
+    admissionFile: admissionFileBeside(path),
   }
 }
 

@@ -1,4 +1,6 @@
+import { backupTrailerOf } from '@cluster/interface'
 import { ADMISSIONS_MAX } from '@cluster/peer-kit/rpc'
+import { isBackupText, withTrailer } from '@cluster/runtime/backup'
 import { MemoryLogger } from '@cluster/testkit'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
@@ -43,4 +45,37 @@ it('a removed peer cannot admit itself through a member that took it for a membe
     world.first.local.admissions({ [removed]: 2 }, { from, signal: new AbortController().signal })
   expect([await claim(removed), await claim(other)]).toMatchObject([{ [removed]: 1 }, { [removed]: 2 }])
   await world.stop()
+})
+
+it('a restore takes the newest word of the backups under this secret, and ends no removal', () => {
+  const backup = (day: number, counts: Record<string, number>, secretId = '') => ({
+    time: `2026-12-0${day}T00:00:00Z`,
+    admissions: { secretId, counts },
+  })
+  const records = empty()
+  records.remove('here')
+  records.restore([
+    backup(1, { here: 4, later: 2, back: 1, member: 0 }),
+    backup(2, { later: 1, back: 2 }),
+    backup(3, { member: 1 }, 'another secret'),
+  ])
+  expect(records.counts).toEqual({ here: 1, later: 1, back: 2, member: 0 })
+})
+
+it('the last line of a backup stays within 4 KiB, and prefers removals and members', async () => {
+  const records = new AdmissionRecords({
+    file: { files: undefined, name: '' },
+    secretId: 'f'.repeat(64),
+    logger: new MemoryLogger(),
+  })
+  const [member, removed] = PEERS
+  records.merge({ [member]: 0, [removed]: 1 })
+  for (let i = 0; i < 200; i++) records.merge({ [`${i}`.padStart(52, 'x')]: 100 })
+  const facts = { cluster: 'c'.repeat(64), index: 2 ** 40, time: '2026-12-20T10:00:00.000Z' }
+  const [line = ''] = await Array.fromAsync(
+    withTrailer(ReadableStream.from([]), { ...facts, admissions: records.forBackup([member]) }),
+  )
+  expect(line.length).toBeLessThan(4_096)
+  expect(isBackupText(Buffer.from(line))).toBe(true)
+  expect(backupTrailerOf(JSON.parse(line))?.admissions?.counts).toMatchObject({ [member]: 0, [removed]: 1 })
 })

@@ -146,3 +146,29 @@ it('a removal outlasts the loss of the raft directory', async () => {
   await save(a)
   await expectRefused(b, a)
 })
+
+const backupOf = async ({ running }: LibraryPeer) => (await Array.fromAsync(running.cluster.backup())).join('')
+const restore = ({ running }: LibraryPeer, backup: string, options = {}) =>
+  Array.fromAsync(running.cluster.restore(once(backup), options))
+
+it('after the loss of all disks, a restore keeps the removed peer out and lets the members back', async () => {
+  const [a, b, c] = await three()
+  await account(a.running.cluster, 'alice')
+  expect(await backupOf(a)).not.toContain('admissions')
+  await remove(c, a)
+  const backup = await backupOf(a)
+  await Promise.all([a.stop(), b.stop()])
+  b.wipe()
+  const fresh = await LibraryPeer.create()
+  members.push(fresh)
+  await fresh.start()
+  await account(fresh.running.cluster, 'bob')
+  await restore(fresh, backup, { isDryRun: true })
+  expect(await fresh.running.secretAdmits()).toBe(true)
+
+  await restore(fresh, backup, { refusesNewTokens: true })
+  for (const peer of [b, c]) await expectRefused(peer, fresh)
+  await restore(fresh, backup.replace(`"${c.id}":1`, `"${c.id}":2`))
+  await expectRefused(c, fresh)
+  await join(b, fresh)
+})

@@ -12,6 +12,7 @@ import {
 } from '@cluster/interface'
 import { type Administrator, type Claim, type ClaimStore, ownPins, type Step, stepOf } from '@cluster/peer-kit'
 import { backupText, decodePinRecord, differencesOf, isPart, needsOf, pinsOfBackup, withNeeds } from '@cluster/pinset'
+import { withRemovalsOnly } from '../../membership/peers/index.ts'
 import type { BulkDeps } from '../deps.ts'
 import { applyBulkChange } from './apply.ts'
 import { asRestored, stepsKeepingLinks, stepsToRestore } from './former-claim.ts'
@@ -26,7 +27,7 @@ export async function* backupOf(deps: BulkDeps, options: AbortOptions = {}): Asy
   await deps.policy.catchUp(options)
   const time = new Date(deps.clock.now()).toISOString()
   const view = await deps.view(options)
-  const facts = { cluster: deps.consensus.status().cluster ?? null, time }
+  const facts = { cluster: deps.consensus.status().cluster ?? null, time, admissions: deps.admissions.forBackup() }
   yield* backupText(
     view,
     facts,
@@ -130,6 +131,10 @@ async function planRestore(
     const rooted = withNeeds(part, undefined, { isRooted: true, adds: [] })
     await add(stepsToRestore(rooted, await deps.state.get(part.cid), deps.clock))
   }
+  if (options.isDryRun) return
+  // Before the first write, so that no removed peer can join a cluster that has the pins.
+  const given = trailer && options.refusesNewTokens ? withRemovalsOnly(trailer) : trailer
+  await deps.admissions.restore([...(given ? [given] : []), ...(await deps.pinsetBackups())], options)
 }
 
 const isUnrooted = (pin: Pin): boolean => isPart(pin) && !needsOf(pin).isRooted

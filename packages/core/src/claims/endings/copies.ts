@@ -20,7 +20,7 @@ export interface PinsetCopy extends Pick<BackupTrailer, 'cluster' | 'index'> {
   formerLines?(): Lines
 }
 
-export interface StoredBackup extends PinsetBackup {
+export interface StoredBackup extends PinsetBackup, Pick<BackupTrailer, 'admissions'> {
   read(): AsyncIterable<Uint8Array>
 }
 

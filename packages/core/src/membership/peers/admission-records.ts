@@ -1,4 +1,4 @@
-import type { Logger, PeerId } from '@cluster/interface'
+import type { BackupAdmissions, BackupTrailer, Logger, PeerId } from '@cluster/interface'
 import { ADMISSIONS_MAX, type AdmissionCounts, admissionCounts } from '@cluster/peer-kit/rpc'
 import { type JsonFiles, SavedState } from '@cluster/runtime'
 import * as z from 'zod'
@@ -19,6 +19,17 @@ export interface AdmissionRecordsDeps {
 }
 
 const isRemoval = (count: number | undefined): boolean => count !== undefined && count % 2 === 1
+
+/** Some readers look for the trailer of a backup in its last 4 KiB. */
+const BACKED_UP_MAX = 56
+
+export type AdmissionSource = Pick<BackupTrailer, 'time' | 'admissions'>
+
+/** For a backup from someone who may not invite peers, and could have forged it. */
+export function withRemovalsOnly({ time, admissions }: AdmissionSource): AdmissionSource {
+  const removals = Object.entries(admissions?.counts ?? {}).filter(([, count]) => isRemoval(count))
+  return { time, admissions: admissions && { ...admissions, counts: Object.fromEntries(removals) } }
+}
 
 /** This peer's copy of who has been admitted or removed under the current secret. Copies converge in any order. */
 export class AdmissionRecords {
@@ -70,6 +81,23 @@ export class AdmissionRecords {
   remove(peer: PeerId): void {
     const count = this.#counts.get(peer) ?? 0
     this.merge({ [peer]: isRemoval(count) ? count : count + 1 })
+  }
+
+  /** After a restore, a peer that did not fit needs an invitation, like a new one. */
+  forBackup(members: readonly PeerId[]): BackupAdmissions | undefined {
+    if (!this.hasEverRemoved) return undefined
+    const rank = (peer: PeerId) => (this.isRemoved(peer) ? 0 : members.includes(peer) ? 1 : 2)
+    const latestFirst = [...this.#counts].reverse().sort(([a], [b]) => rank(a) - rank(b))
+    return { secretId: this.#deps.secretId, counts: Object.fromEntries(latestFirst.slice(0, BACKED_UP_MAX)) }
+  }
+
+  /** The counts begin again when all records are lost, so a higher one in a file may be older. It ends no removal. */
+  restore(backups: readonly AdmissionSource[]): void {
+    for (const { admissions } of backups.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time))) {
+      if (admissions?.secretId !== this.#deps.secretId) continue
+      const counts = Object.entries(admissions.counts)
+      this.merge(Object.fromEntries(counts.filter(([peer, count]) => isRemoval(count) || !this.isRemoved(peer))))
+    }
   }
 
   /** What a merge of these counts would change. */

@@ -1,11 +1,18 @@
 /** Makes a removal by an administrator hold (docs/internals/join-tokens.md#after-a-removal). */
 
 import { formerPrivateContent, privateContent, Tables } from '@cluster/accounts'
-import { type AbortOptions, ClusterError, type ConsensusSession, type PeerId, type Startable } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type BackupAdmissions,
+  ClusterError,
+  type ConsensusSession,
+  type PeerId,
+  type Startable,
+} from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import type { AdmissionCounts } from '@cluster/peer-kit/rpc'
 import type { CallerOptions } from '@cluster/rpc'
-import { AdmissionRecords, type AdmissionRecordsDeps } from './admission-records.ts'
+import { AdmissionRecords, type AdmissionRecordsDeps, type AdmissionSource } from './admission-records.ts'
 import { AdmissionSync, type AdmissionSyncDeps } from './admission-sync.ts'
 
 export interface AdmissionsDeps extends AdmissionRecordsDeps, AdmissionSyncDeps {
@@ -97,11 +104,26 @@ export class Admissions implements Startable {
    * Call this, once caught up, before an administrator's removal begins: another peer may complete it days later. It has
    * no effect while the peer is a member. Throws DISK_FAILED, PEER_UNREACHABLE.
    */
-  async recordRemoval(peer: PeerId, options: AbortOptions): Promise<void> {
+  recordRemoval(peer: PeerId, options: AbortOptions): Promise<void> {
+    return this.#recordOnQuorum(() => this.#records.remove(peer), options)
+  }
+
+  forBackup(): BackupAdmissions | undefined {
+    return this.#records.forBackup(this.#deps.consensus.peers.storagePeers())
+  }
+
+  /** Adds the records that these backups have for the current secret. Throws DISK_FAILED, PEER_UNREACHABLE. */
+  async restore(backups: readonly AdmissionSource[], options: AbortOptions): Promise<void> {
+    const { policy, secretId } = this.#deps
+    if (policy.changesMembers && backups.some(({ admissions }) => admissions?.secretId === secretId))
+      await this.#recordOnQuorum(() => this.#records.restore(backups), options)
+  }
+
+  async #recordOnQuorum(record: () => void, options: AbortOptions): Promise<void> {
     await this.#sync.withQuorum(options)
     // The others may have to join again, as after a restore, although no record of their admission exists.
     this.#records.merge(Object.fromEntries(this.#deps.consensus.peers.storagePeers().map((member) => [member, 0])))
-    this.#records.remove(peer)
+    record()
     // The only member has no other from which to learn the record again.
     await (this.#deps.consensus.peers.storagePeers().length > 1 ? this.#sync.save() : this.#records.save())
     await this.#sync.withQuorum(options)

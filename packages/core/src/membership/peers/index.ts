@@ -1,6 +1,7 @@
 /** Who the members are, and which of them are live, drained or in maintenance. */
 
 export { AdminRecords, AdminStates, NEVER_EXPIRES, WHOLE_CLUSTER } from './admin-states.ts'
+export { type AdmissionFile, AdmissionRecords, type AdmissionSource, withRemovalsOnly } from './admission-records.ts'
 export { Admissions } from './admissions.ts'
 export type { BackupGuard } from './backup-guard.ts'
 export { Connectivity, type Link, RELAY_MS } from './connectivity.ts'

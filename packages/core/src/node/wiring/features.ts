@@ -22,7 +22,8 @@ export function featuresOf(parts: ServiceParts & Pick<MembershipParts, 'invitati
     claimHandlers(pinsDeps, accounts.administrator),
     {
       restore: (backup, options) => restorePins(pinsDeps, accounts.administrator, backup, options),
-      pinsetBackups: async () => (await pinsDeps.pinsetBackups()).map(({ read: _, ...backup }) => backup),
+      pinsetBackups: async () =>
+        (await pinsDeps.pinsetBackups()).map(({ read: _, admissions: __, ...backup }) => backup),
     } satisfies Partial<Operations>,
     { purge: undo.purgeAll } satisfies Partial<Operations>,
     contentHandlers({

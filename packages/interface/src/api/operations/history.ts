@@ -21,6 +21,10 @@ const backupEnd = s.object({
   pins: s.count,
   time: s.doc(s.string, { format: 'date-time' }),
   sha256: s.doc(s.string, 'checksum of all lines before this final one'),
+  admissions: s.optional(
+    s.object({ secretId: s.string, counts: s.dictionary(s.count) }),
+    'the peers that were admitted and removed; absent if none was removed',
+  ),
 })
 /** The API passes the lines of a backup through. */
 export const backupLine = s.handWritten('BackupLine', s.anyOf(storedPin, s.wrapped('backup', backupEnd)), anyJson(''))

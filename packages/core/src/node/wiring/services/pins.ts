@@ -13,9 +13,10 @@ export function wirePins(
   const { self, clock, remote, settings, logger, consensus, history } = inputs.common
   const { peerSet, gatedPinset, view, changes, policy, steadyClock, accessClock } = inputs.common
   const { capacity } = inputs.capacity
-  const { monitor, peerNames, backupGuard } = inputs.membership
+  const { monitor, peerNames, backupGuard, admissions } = inputs.membership
   const { reader, watchedIpfs } = inputs.storage
   const deps: PinsDeps = {
+    admissions,
     backupGuard,
     pinsetBackups: inputs.ports.pinsetBackups ?? (async () => []),
     self,
