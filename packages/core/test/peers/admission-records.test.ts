@@ -1,9 +1,10 @@
-import { backupTrailerOf } from '@cluster/interface'
+import { backupTrailerOf, ClusterError, pinOf } from '@cluster/interface'
 import { ADMISSIONS_MAX } from '@cluster/peer-kit/rpc'
 import { isBackupText, withTrailer } from '@cluster/runtime/backup'
 import { MemoryLogger } from '@cluster/testkit'
 import * as fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
+import { cidOf } from '../../../replica/test/support/cids.ts'
 import { AdmissionRecords } from '../../src/membership/peers/admission-records.ts'
 import { PEERS, World } from '../support/world.ts'
 
@@ -78,4 +79,48 @@ it('the last line of a backup stays within 4 KiB, and prefers removals and membe
   expect(line.length).toBeLessThan(4_096)
   expect(isBackupText(Buffer.from(line))).toBe(true)
   expect(backupTrailerOf(JSON.parse(line))?.admissions?.counts).toMatchObject({ [member]: 0, [removed]: 1 })
+})
+
+describe('the record of a removal', () => {
+  const [, other, peer] = PEERS
+  const countIn = async (world: World) =>
+    (await world.first.local.admissions({}, { from: other, signal: new AbortController().signal }))[peer]
+  /** Returns the removal after its first update that follows the record. */
+  async function begun(world: World, options = {}) {
+    const updates = world.first.cluster.peerRemoval(peer, options)[Symbol.asyncIterator]()
+    do await world.run(updates.next())
+    while ((await countIn(world)) !== 1)
+    return { [Symbol.asyncIterator]: () => updates }
+  }
+
+  it('ends with an undo, also through another member', async () => {
+    const world = await World.start(3)
+    world.peer(1).ipfs.stuck.add(cidOf('b'))
+    await world.first.cluster.pin(pinOf(cidOf('b')))
+    await begun(world)
+    await world.run(world.peer(1).cluster.peerUndrain(peer))
+    expect([world.members.length, await countIn(world)]).toEqual([3, 2])
+    await world.stop()
+  })
+
+  it('ends if the leader refuses the removal', async () => {
+    const world = await World.start(3)
+    const refusal = new ClusterError('QUORUM_NEEDED', { peer, voters: 2, unreachable: [] })
+    for (const index of [0, 2]) vi.spyOn(world.peer(index).deps.peerSet, 'remove').mockRejectedValue(refusal)
+    const removal = Array.fromAsync(world.first.cluster.peerRemoval(peer, { isForced: true }))
+    await expect(world.run(removal)).rejects.toBe(refusal)
+    expect(await countIn(world)).toBe(2)
+    await world.stop()
+  })
+
+  it('outlasts an undo that does not stop a forced removal', async () => {
+    const world = await World.start(3)
+    for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(cidOf('a'))
+    await world.first.cluster.pin(pinOf(cidOf('a')))
+    const removal = await begun(world, { isForced: true })
+    await world.run(world.first.cluster.peerUndrain(peer))
+    await world.run(Array.fromAsync(removal))
+    expect([world.members.length, await countIn(world)]).toEqual([2, 3])
+    await world.stop()
+  })
 })

@@ -108,6 +108,26 @@ export class Admissions implements Startable {
     return this.#recordOnQuorum(() => this.#records.remove(peer), options)
   }
 
+  /**
+   * Call this once the peer is no longer leaving, or it could not rejoin after a restore. Only a leader can tell whether
+   * it is too late, so without one the removal stays on record.
+   */
+  async cancelRemoval(peer: PeerId): Promise<void> {
+    const { policy, logger } = this.#deps
+    if (!policy.changesMembers) return
+    try {
+      await this.#sync.withAll({})
+      if (!this.#records.isRemoved(peer)) return
+      await policy.catchUp({})
+      if (this.#isMember(peer)) await this.#recordAdmission(peer, {})
+    } catch (err) {
+      logger.warn('the removal is cancelled, but the peer will need an invitation to rejoin after a restore', {
+        peer,
+        err,
+      })
+    }
+  }
+
   forBackup(): BackupAdmissions | undefined {
     return this.#records.forBackup(this.#deps.consensus.peers.storagePeers())
   }

@@ -60,7 +60,7 @@ export interface PeersDeps {
   readonly holdings: { readonly lastSeen: { begin(members: readonly PeerId[]): void } }
   readonly consensus: Pick<ConsensusSession, 'divergence' | 'readiness'>
   readonly adminStates: AdminStates
-  readonly admissions: Pick<Admissions, 'admit' | 'checkJoin'>
+  readonly admissions: Pick<Admissions, 'admit' | 'cancelRemoval' | 'checkJoin'>
   readonly backupGuard: Pick<BackupGuard, 'assertMayJoin'>
   readonly peerNames: Pick<PeerNames, 'list' | 'nameOf'>
   readonly monitor: Pick<Monitor, 'latest' | 'latestOf'>

@@ -117,8 +117,9 @@ export class PeerService {
     if (policy.membershipOf(peer) === 'non-member' || !isKnown) assertMember(this.#deps, peer)
     logAdminState(this.#deps, what, { peer, until }, options)
     // A graceful removal needs the peer to be drained, so ending the drain also cancels a pending removal.
-    if (what === 'drain' && this.#deps.adminStates.has('leave', peer))
-      await this.#deps.adminStates.set('leave', peer, 0)
-    await this.#deps.adminStates.set(what, peer, until)
+    const cancelsRemoval = what === 'drain' && adminStates.has('leave', peer)
+    if (cancelsRemoval) await adminStates.set('leave', peer, 0)
+    await adminStates.set(what, peer, until)
+    if (cancelsRemoval) await this.#deps.admissions.cancelRemoval(peer)
   }
 }

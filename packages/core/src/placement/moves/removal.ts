@@ -104,7 +104,10 @@ export async function* removePeer(
     }
   } catch (err) {
     // Otherwise the peer would be removed later, as soon as the obstacle is gone, although the caller got an error.
-    if (isOneOf(err, ['QUORUM_NEEDED', 'LAST_REPLICA', 'ONLY_COPY'])) await withdraw()
+    if (isOneOf(err, ['QUORUM_NEEDED', 'LAST_REPLICA', 'ONLY_COPY'])) {
+      await withdraw()
+      if (!options.isVoluntary && !adminStates.has('leave', peer)) await deps.admissions.cancelRemoval(peer)
+    }
     throw err
   }
   const moved = Math.max(0, counter.total - first.short.count)
@@ -229,7 +232,11 @@ async function* abruptly(
     const { stall: _, ...update } = counter.updateOf(seen, progressOf)
     yield { ...update, isRemoved, lastReplicas }
     const isDone = seen.movable === seen.arriving || seen.copies.sample.isPaused
-    if (isDone || deps.clock.monotonic() >= until) return await expel(deps, peer, options)
+    if (isDone || deps.clock.monotonic() >= until) {
+      // An undo does not stop this removal, but has ended its record.
+      if (isUndone(deps, 'leave', peer)) await recordDeparture(deps, peer, options)
+      return await expel(deps, peer, options)
+    }
     await deps.policy.catchUp(options)
   }
 }
