@@ -172,3 +172,18 @@ it('after the loss of all disks, a restore keeps the removed peer out and lets t
   await expectRefused(c, fresh)
   await join(b, fresh)
 })
+
+it('a peer that left by itself returns after a new secret and a later removal, unlike one that was removed', async () => {
+  const [a, left, removed] = await Promise.all([LibraryPeer.create(), LibraryPeer.create(), LibraryPeer.create()])
+  await a.start()
+  await join(removed, a)
+  await remove(removed, a)
+  await join(left, a, { settings: { cluster: { leaveOnShutdown: true } } })
+  await account(a.running.cluster, 'alice')
+  await left.stop()
+  await a.stop()
+  await a.start({ secretId: 'new' })
+  await a.running.cluster.peerRemove((await LibraryPeer.create()).id)
+  await expectRefused(removed, a)
+  await join(left, a)
+})

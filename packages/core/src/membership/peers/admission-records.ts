@@ -48,6 +48,10 @@ export class AdmissionRecords {
     try {
       this.#bySecret = (await this.#state.read(undefined))?.bySecret ?? {}
       this.merge(this.#bySecret[secretId] ?? {})
+      // A peer that has left by itself may also return with a new secret.
+      const all = Object.values(this.#bySecret).flatMap((counts) => Object.entries(counts))
+      const removed = new Set(all.flatMap(([peer, count]) => (isRemoval(count) ? peer : [])))
+      this.merge(Object.fromEntries(all.flatMap(([peer]) => (removed.has(peer) ? [] : [[peer, 0]]))))
     } catch (err) {
       logger.warn('cannot read which peers were removed; if no other member knows, repeat `peers rm` for each', { err })
     }
