@@ -61,7 +61,10 @@ export interface PlacementDeps extends MoveDeps {
   readonly consensus: Reads & Writes & Pick<ConsensusSession, 'divergence' | 'accountLog'>
   readonly peerSet: Pick<PeerSet, 'storagePeers' | 'voters' | 'isTrusted' | 'remove' | 'removalRefusal'>
   readonly peers: Pick<PeerService, 'indirectLinks'>
-  readonly admissions: Pick<Admissions, 'recordRemoval' | 'cancelRemoval' | 'recordOwnLeave' | 'hasProtectedData'>
+  readonly admissions: Pick<
+    Admissions,
+    'recordRemoval' | 'cancelRemoval' | 'recordOwnLeave' | 'hasProtectedData' | 'findLaxMembers'
+  >
   readonly host: Pick<HostInfo, 'config'>
   readonly addresses: Pick<PeerAddresses, 'forget'>
   readonly remote: MoveDeps['remote'] & Pick<RemotePeers, 'sealBatch'>

@@ -187,3 +187,16 @@ it('a peer that left by itself returns after a new secret and a later removal, u
   await expectRefused(removed, a)
   await join(left, a)
 })
+
+it('the plan of a removal names a remaining member that would still admit the peer, or that may', async () => {
+  const [a, b, c] = await three()
+  await account(a.running.cluster, 'alice')
+  const secretOf = async ({ id }: LibraryPeer) =>
+    (await a.running.cluster.removalPlan([id])).leftovers.find(({ what }) => what.includes('cluster secret'))?.what
+  expect(await secretOf(c)).toMatch(/only with `ipfs-cluster-ctl peers invite`$/)
+  await b.stop()
+  expect(await secretOf(c)).toMatch(new RegExp(`peers invite\`, unless .*: ${b.id}$`))
+  await b.startWithout('Cluster.Admissions')
+  await eventually(async () => expect(await secretOf(c)).toMatch(new RegExp(`brings it back through .*: ${b.id}$`)))
+  expect(await secretOf(b)).toMatch(/peers invite`$/)
+})

@@ -10,6 +10,7 @@ import type { Libp2p } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { onTestFinished } from 'vitest'
+import { lacking } from '../../../peer-kit/src/rpc/fallbacks.ts'
 import { cidOf } from '../../../replica/test/support/cids.ts'
 import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { createPeer, type PeerOptions, type RaftPeer } from '../../src/index.ts'
@@ -93,6 +94,16 @@ export class LibraryPeer {
     const serve: typeof real.serve = (service) =>
       real.serve({ ...service, handlers: { ...service.handlers, ...features } })
     return this.start({ network: { ...real, serve }, ...options })
+  }
+
+  /** Starts the peer so that it lacks an RPC method, like an earlier release. */
+  async startWithout(method: string): Promise<RaftPeer> {
+    await this.#libp2p.start()
+    const platform = { clock: systemClock, random: systemRandom, logger: this.logger }
+    const real = await libp2pNetwork({ libp2p: this.#libp2p, peerstore: join(this.folder, 'peerstore'), ...platform })
+    const serve: typeof real.serve = (service) =>
+      real.serve({ ...service, handlers: { ...service.handlers, [method]: () => Promise.reject(lacking(method)) } })
+    return this.start({ network: { ...real, serve } })
   }
 
   async stop(): Promise<void> {

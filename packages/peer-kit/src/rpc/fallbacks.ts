@@ -53,8 +53,7 @@ const NOT_SENT_TO_GO = [
 
 /** The reply that stands in for that of a peer without the method. */
 const DEFAULTS = {
-  // Such a peer has no admission records, invitations, orphans or history, and holds nothing for its downloads.
-  admissions: {},
+  // Such a peer has no invitations, orphans or history, and holds nothing for its downloads.
   downloads: [],
   invitations: [],
   revokeInvitation: undefined,

@@ -9,8 +9,8 @@ import {
   type Startable,
 } from '@cluster/interface'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
-import { type AdmissionCounts, callOrDefault, type RemotePeers } from '@cluster/peer-kit/rpc'
-import type { CallerOptions } from '@cluster/rpc'
+import type { AdmissionCounts, RemotePeers } from '@cluster/peer-kit/rpc'
+import { type CallerOptions, ifSupported } from '@cluster/rpc'
 import { callAll, type Loop, type Workers } from '@cluster/runtime'
 import type { AdmissionRecords } from './admission-records.ts'
 import type { PeerConnections } from './trusted-nodes.ts'
@@ -31,6 +31,9 @@ export interface AdmissionSyncDeps {
   readonly clock: Clock
   readonly logger: Logger
 }
+
+/** The members that have answered, and whether each keeps records. Go peers and release 2.0.0 lack the call. */
+type Answers = ReadonlyMap<PeerId, boolean>
 
 /** Keeps the members' admission records the same. In an exchange, both sides merge all records of the other. */
 export class AdmissionSync implements Startable {
@@ -85,7 +88,7 @@ export class AdmissionSync implements Startable {
   }
 
   /** Exchanges the records with all connected members. The worker gets to those that do not answer. */
-  withAll(options: AbortOptions): Promise<ReadonlySet<PeerId>> {
+  withAll(options: AbortOptions): Promise<Answers> {
     this.#synced = new Set()
     return this.#exchange(this.#connected(), options)
   }
@@ -114,17 +117,20 @@ export class AdmissionSync implements Startable {
     return consensus.peers.storagePeers().filter((peer) => peer !== self && isConnected(peer))
   }
 
-  /** Returns the peers that have answered. Go peers and release 2.0.0 lack the call, and count as having no records. */
-  async #exchange(peers: readonly PeerId[], { signal }: AbortOptions): Promise<ReadonlySet<PeerId>> {
+  async #exchange(peers: readonly PeerId[], { signal }: AbortOptions): Promise<Answers> {
     const { remote, clock, logger } = this.#deps
-    const answered = new Set<PeerId>()
+    const answered = new Map<PeerId, boolean>()
     if (peers.length === 0) return answered
     // If news arrives meanwhile, this set is replaced, since these calls do not carry it.
     const [ours, synced] = [this.#records.counts, this.#synced]
-    const call = async (peer: PeerId, to: AbortOptions) =>
-      this.#merge(await callOrDefault(remote, 'admissions', peer, ours, to), peer, to)
+    const call = async (peer: PeerId, to: AbortOptions) => {
+      const theirs = await ifSupported(remote.admissions(peer, ours, to))
+      await this.#merge(theirs ?? {}, peer, to)
+      synced.add(peer)
+      return theirs !== undefined
+    }
     for await (const reply of callAll(peers, call, { clock, signal, limitMs: CALL_TIMEOUT_MS })) {
-      if ('value' in reply) for (const set of [answered, synced]) set.add(reply.peer)
+      if ('value' in reply) answered.set(reply.peer, reply.value)
       else logger.debug('cannot exchange the records of removed peers', { peer: reply.peer, err: reply.error })
     }
     signal?.throwIfAborted()

@@ -128,6 +128,20 @@ export class Admissions implements Startable {
     }
   }
 
+  /** The members, apart from `leaving`, that admit anyone with the secret, and those that do not say whether they do. */
+  async findLaxMembers(
+    leaving: readonly PeerId[],
+    options: AbortOptions,
+  ): Promise<Record<'lax' | 'silent', readonly PeerId[]>> {
+    const { self, consensus } = this.#deps
+    const answers = await this.#sync.withAll(options)
+    const others = consensus.peers.storagePeers().filter((peer) => peer !== self && !leaving.includes(peer))
+    return {
+      lax: others.filter((peer) => answers.get(peer) === false),
+      silent: others.filter((peer) => !answers.has(peer)),
+    }
+  }
+
   forBackup(): BackupAdmissions | undefined {
     return this.#records.forBackup(this.#deps.consensus.peers.storagePeers())
   }

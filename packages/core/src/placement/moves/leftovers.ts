@@ -1,7 +1,7 @@
 /** What the machine of a removed peer still has (docs/reference/peer-operations.md#what-a-removed-machine-keeps). */
 
 import { scanTemporaryTokens, scanTokens } from '@cluster/accounts'
-import type { AbortOptions, Leftover, Rows } from '@cluster/interface'
+import type { AbortOptions, Leftover, PeerId, Rows } from '@cluster/interface'
 import type { PlacementDeps } from '../deps.ts'
 
 const KEYS_SHOWN = 20
@@ -10,25 +10,23 @@ const ROTATION = 'docs/operations/failures.md#rotating-the-cluster-secret'
 const UNSET: ReadonlySet<string> = new Set(['null', 'false', '""', '[]', '{}', '["*"]'])
 
 /** The settings are those of this peer: all peers share them, and the removed one may be down. */
-export async function leftoversOf(deps: PlacementDeps, options: AbortOptions): Promise<readonly Leftover[]> {
-  const { state, consensus, policy, host, clock } = deps
+export async function leftoversOf(
+  deps: PlacementDeps,
+  leaving: readonly PeerId[],
+  options: AbortOptions,
+): Promise<readonly Leftover[]> {
+  const { state, consensus, host, clock } = deps
   const rows = consensus.accountLog?.rows
   const config = host.config?.() ?? []
   const isSet = (pattern: RegExp) => config.some(({ key, value }) => pattern.test(key) && !UNSET.has(value))
   const keys = rows === undefined ? [] : await validS3Keys(rows, clock.now(), options)
-  const needsInvitation = policy.changesMembers && (await deps.admissions.hasProtectedData())
   const leftovers: readonly (Leftover | false)[] = [
     state.count > 0 && {
       what: 'the content in its IPFS node, and the pinset',
       fix: 'Erase its disks before you give it away.',
     },
     keys.length > 0 && s3Secrets(keys),
-    {
-      what: needsInvitation
-        ? 'the cluster secret, although it comes back only with `ipfs-cluster-ctl peers invite`'
-        : 'the cluster secret, with which `ipfs-cluster-service daemon --bootstrap` brings it back',
-      fix: `Rotate the secret: see ${ROTATION}`,
-    },
+    await clusterSecret(deps, leaving, options),
     isSet(/\.basic_auth_credentials$/) && {
       what: "the users' passwords, or their hashes",
       fix: 'Change them in `basic_auth_credentials` on each peer.',
@@ -48,6 +46,28 @@ export async function leftoversOf(deps: PlacementDeps, options: AbortOptions): P
     },
   ]
   return leftovers.filter((leftover) => leftover !== false)
+}
+
+async function clusterSecret(
+  { policy, admissions }: PlacementDeps,
+  leaving: readonly PeerId[],
+  options: AbortOptions,
+): Promise<Leftover> {
+  const fix = `Rotate the secret: see ${ROTATION}`
+  const readmits = 'the cluster secret, with which `ipfs-cluster-service daemon --bootstrap` brings it back'
+  if (!policy.changesMembers || !(await admissions.hasProtectedData())) return { what: readmits, fix }
+  const { lax, silent } = await admissions.findLaxMembers(leaving, options)
+  if (lax.length > 0)
+    return {
+      what: `${readmits} through a member that is not upgraded: ${lax.join(', ')}`,
+      fix: `Upgrade all members. ${fix}`,
+    }
+  const unless =
+    silent.length > 0 ? `, unless a member that did not answer runs Go or release 2.0.0: ${silent.join(', ')}` : ''
+  return {
+    what: `the cluster secret, although it comes back only with \`ipfs-cluster-ctl peers invite\`${unless}`,
+    fix,
+  }
 }
 
 async function validS3Keys(rows: Rows, now: number, options: AbortOptions) {

@@ -36,7 +36,7 @@ export async function planRemoval(
     peers,
     ...pins,
     warnings: warnings.filter((warning) => warning !== undefined),
-    leftovers: await leftoversOf(deps, options),
+    leftovers: await leftoversOf(deps, peers, options),
   }
 }
 
