@@ -25,7 +25,7 @@ async function withPlan() {
       yield [{ isRemoved: true, moved: 0, pending: 0, short: 0, why: '' }]
     },
   })
-  return { asked, rm: (...args: string[]) => runProgram(['-l', host, 'peers', 'rm', ...args]) }
+  return { api, asked, rm: (...args: string[]) => runProgram(['-l', host, 'peers', 'rm', ...args]) }
 }
 
 it('peers rm warns first, ends with what the machine still has, and prints nothing on stdout', async () => {
@@ -49,4 +49,17 @@ it('peers rm removes none of several peers that together would leave one copy', 
   const refused = await rm(OTHER, FAKE_PEER_ID)
   expect([refused.code, refused.stdout, asked]).toEqual([2, expect.stringContaining('none was removed'), []])
   expect([(await rm('--allow-one-copy', OTHER, FAKE_PEER_ID)).code, asked]).toEqual([0, [OTHER, FAKE_PEER_ID]])
+})
+
+it.each([
+  [true, /: that ID is now locked out.*peers invite.*\n.*if it ever was a member, still has:\n.*cluster secret/],
+  [undefined, /: nothing was removed\n$/],
+])('peers rm of a non-member says whether it has closed the cluster (%s)', async (isLockedOut, text) => {
+  const { api, rm } = await withPlan()
+  Object.assign(api, {
+    async *peerRemoval() {
+      yield [{ isRemoved: true, moved: 0, pending: 0, short: 0, why: '', wasMember: false, isLockedOut }]
+    },
+  })
+  expect(await rm(OTHER)).toEqual({ code: 0, stdout: '', stderr: expect.stringMatching(text) })
 })

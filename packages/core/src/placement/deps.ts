@@ -63,7 +63,7 @@ export interface PlacementDeps extends MoveDeps {
   readonly peers: Pick<PeerService, 'indirectLinks'>
   readonly admissions: Pick<
     Admissions,
-    'recordRemoval' | 'cancelRemoval' | 'recordOwnLeave' | 'hasProtectedData' | 'findLaxMembers'
+    'recordRemoval' | 'cancelRemoval' | 'recordOwnLeave' | 'hasProtectedData' | 'findLaxMembers' | 'isLockedOut'
   >
   readonly host: Pick<HostInfo, 'config'>
   readonly addresses: Pick<PeerAddresses, 'forget'>

@@ -200,3 +200,12 @@ it('the plan of a removal names a remaining member that would still admit the pe
   await eventually(async () => expect(await secretOf(c)).toMatch(new RegExp(`brings it back through .*: ${b.id}$`)))
   expect(await secretOf(b)).toMatch(/peers invite`$/)
 })
+
+it('the removal of a non-member reports that it locks the ID out, once the cluster has something to protect', async () => {
+  const [a, stranger] = await Promise.all([LibraryPeer.create(), LibraryPeer.create()])
+  const { cluster } = await a.start()
+  const isLockedOut = async () => (await flat(cluster.peerRemoval(stranger.id))).at(-1)?.isLockedOut
+  expect(await isLockedOut()).toBeUndefined()
+  await save(a)
+  expect(await isLockedOut()).toBe(true)
+})

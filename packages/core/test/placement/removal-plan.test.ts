@@ -62,10 +62,11 @@ describe('the plan of a removal', () => {
     expect(await planOf(third)).toMatchObject({ copied: 1, reduced: 2, onlyCopies: { count: 0 } })
   })
 
-  it('is empty for a peer that is not a member', async () => {
+  it('has only leftovers for a peer that is not a member', async () => {
     await start(2)
     await pin(a)
-    expect(await planOf(third)).toMatchObject({ peers: [], warnings: [], leftovers: [], onlyCopies: { count: 0 } })
+    expect(await planOf(third)).toMatchObject({ peers: [], warnings: [], onlyCopies: { count: 0 } })
+    expect((await planOf(third)).leftovers).toEqual((await planOf(second)).leftovers)
   })
 })
 

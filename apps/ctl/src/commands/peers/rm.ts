@@ -31,7 +31,7 @@ peer immediately.
 
 A removal that would leave the cluster without a quorum of reachable peers is rejected,
 even with --force: remove the unreachable peers first. If the peer is not a member, the
-command prints a warning and succeeds.
+command prints a warning and succeeds. That ID then counts as removed too.
 
 A crdt cluster has no membership. There, this command retires a trusted peer that is gone
 for good: the others stop dialing it and waiting for it, and move its pins. It fails for a
@@ -55,13 +55,13 @@ ${WATCH_HELP}`
     const consent = { isForced: flags.force, allowsOneCopy: flags['allow-one-copy'] }
     const plan = await planOf(client, peers)
     if (plan !== undefined) announce(plan, consent)
-    let removed = 0
+    const outcomes: Outcome[] = []
     try {
       await this.forEach(peers, async (peer) => {
-        if (await remove(client, peer, consent)) removed++
+        outcomes.push(await remove(client, peer, consent))
       })
     } finally {
-      if (removed > 0 && plan?.leftovers.length) process.stderr.write(leftoversText(plan.leftovers, removed))
+      if (plan?.leftovers.length) process.stderr.write(leftoversText(plan.leftovers, outcomes))
     }
   }
 }
@@ -91,8 +91,14 @@ function announce({ peers, onlyCopies, warnings }: RemovalPlan, { isForced, allo
   for (const warning of warnings) process.stderr.write(`warning: after this removal, ${warning}\n`)
 }
 
-const leftoversText = (leftovers: readonly Leftover[], machines: number): string =>
-  `${machines === 1 ? 'The' : 'Each'} removed machine still has:\n${leftovers.map(({ what, fix }) => `  - ${what}. ${fix}\n`).join('')}`
+type Outcome = 'removed' | 'locked out' | 'unchanged'
+
+function leftoversText(leftovers: readonly Leftover[], outcomes: readonly Outcome[]): string {
+  const machines = outcomes.filter((outcome) => outcome !== 'unchanged').length
+  if (machines === 0) return ''
+  const machine = `${machines === 1 ? 'The' : 'Each'} removed machine${outcomes.includes('removed') ? '' : ', if it ever was a member,'}`
+  return `${machine} still has:\n${leftovers.map(({ what, fix }) => `  - ${what}. ${fix}\n`).join('')}`
+}
 
 const FORCE_ADVICE =
   'to remove the peer anyway, run the command again with --force. The pins that cannot move will then lose their replica on that peer'
@@ -110,23 +116,25 @@ const VIEW: ProgressView<PeerRemoval> = {
   isFinal: ({ isRemoved }) => isRemoved,
 }
 
-/** Returns false if the peer was not a member. */
-async function remove(client: RestClient, peer: PeerId, consent: Consent): Promise<boolean> {
+async function remove(client: RestClient, peer: PeerId, consent: Consent): Promise<Outcome> {
   try {
     const last = await watch(client.peerRemoval(peer, consent), VIEW)
-    if (last.wasMember === false) warnNotMember(peer)
+    if (last.wasMember === false) warnNotMember(peer, last)
     if (last.moved + last.short > 0) process.stderr.write(`${summaryText(escapeStrings(last))}\n`)
-    return last.wasMember !== false
+    return last.wasMember !== false ? 'removed' : last.isLockedOut ? 'locked out' : 'unchanged'
   } catch (err) {
     if (!isUnknownRoute(err)) throw err
     // Go peers cannot stream the progress of a removal, so fall back to the plain request.
     await client.peerRemove(peer)
-    return true
+    return 'removed'
   }
 }
 
-function warnNotMember(peer: PeerId): void {
-  process.stderr.write(`warning: ${peer} is not a member of this cluster: nothing was removed\n`)
+function warnNotMember(peer: PeerId, { isLockedOut }: PeerRemoval): void {
+  const effect = isLockedOut
+    ? 'that ID is now locked out. Until you rotate the secret, new peers need `peers invite`, and the secret alone gives no access to the API'
+    : 'nothing was removed'
+  process.stderr.write(`warning: ${peer} is not a member of this cluster: ${effect}\n`)
 }
 
 function summaryText({ moved, pending, short, why }: PeerRemoval): string {

@@ -16,7 +16,7 @@ import { OnlyCopies } from '../reconciler/only-copy.ts'
 import { factorsOf } from '../reconciler/plan.ts'
 import { leftoversOf } from './leftovers.ts'
 
-/** Judges the removal of all these peers together. Like a removal, it ignores non-members. Throws BAD_REQUEST. */
+/** Judges the removal of all these peers together. A non-member has only leftovers. Throws BAD_REQUEST. */
 export async function planRemoval(
   deps: PlacementDeps,
   asked: readonly PeerId[],
@@ -26,8 +26,10 @@ export async function planRemoval(
   if (asked.length === 0) throw new ClusterError('BAD_REQUEST', { why: 'name at least one peer to remove' })
   const known = [...peerSet.storagePeers(), ...(policy.sync.offlinePeers?.() ?? [])]
   const peers = [...new Set(asked)].filter((peer) => known.includes(peer))
+  // The machine of a former member has the same.
+  const leftovers = await leftoversOf(deps, peers, options)
   if (peers.length === 0)
-    return { peers, copied: 0, reduced: 0, onlyCopies: { count: 0, examples: [] }, warnings: [], leftovers: [] }
+    return { peers, copied: 0, reduced: 0, onlyCopies: { count: 0, examples: [] }, warnings: [], leftovers }
   using survey = await holdings.survey(options)
   const pins = await countPins(deps, survey, peers)
   // The last peer cannot be removed.
@@ -36,7 +38,7 @@ export async function planRemoval(
     peers,
     ...pins,
     warnings: warnings.filter((warning) => warning !== undefined),
-    leftovers: await leftoversOf(deps, peers, options),
+    leftovers,
   }
 }
 

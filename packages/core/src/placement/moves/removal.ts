@@ -73,7 +73,8 @@ export async function* removePeer(
     // Clean up any admin records and addresses left from a former member.
     await expel(deps, peer, options)
     deps.logger.warn('the peer to remove is not a member', { peer })
-    yield [{ ...NOTHING_MOVED, isRemoved: true, wasMember: false }]
+    const isLockedOut = await deps.admissions.isLockedOut(peer)
+    yield [{ ...NOTHING_MOVED, isRemoved: true, wasMember: false, ...(isLockedOut && { isLockedOut }) }]
     return
   }
   // A removal that has begun does not fail on the checks below: it waits until they pass.

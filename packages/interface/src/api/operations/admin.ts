@@ -48,6 +48,10 @@ const peerRemoval = s.named('PeerRemoval', () =>
     waitingFor: s.optional(s.string, 'what the removal waits for, such as a quorum; `stall` adds the fix'),
     keptForUndo,
     wasMember: s.optional(s.boolean, 'false if the peer was not a member; absent otherwise'),
+    isLockedOut: s.optional(
+      s.boolean,
+      'true if the peer was not a member, and now needs an invitation, like every new peer',
+    ),
     ...jobFields,
     lastReplicas: s.optional(
       blockedPins,
