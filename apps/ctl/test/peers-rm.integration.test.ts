@@ -1,5 +1,7 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
 import { ClusterError, type PeerId, type RemovalPlan } from '@cluster/interface'
-import { FAKE_PEER_ID } from '@cluster/testkit'
+import { FAKE_PEER_ID, freePort } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
@@ -37,11 +39,11 @@ it('peers rm warns first, ends with what the machine still has, and prints nothi
   })
 })
 
-it('a refused peers rm names the flag that keeps the handover, and asks to revoke nothing', async () => {
+it('a refused peers rm names the flag that keeps the handover, and neither warns nor asks to revoke anything', async () => {
   const { rm } = await withPlan()
   const { code, stdout, stderr } = await rm(OTHER)
   expect([code, stdout]).toEqual([2, expect.stringContaining(`peers rm --allow-one-copy ${OTHER}`)])
-  expect(stderr).toMatch(/^warning: [^\n]+\nFix: first add a peer[^\n]+\n$/)
+  expect(stderr).toMatch(/^Fix: first add a peer[^\n]+\n$/)
 })
 
 it('peers rm removes none of several peers that together would leave one copy', async () => {
@@ -62,4 +64,17 @@ it.each([
     },
   })
   expect(await rm(OTHER)).toEqual({ code: 0, stdout: '', stderr: expect.stringMatching(text) })
+})
+
+it('peers rm refuses --allow-one-copy through a peer that would ignore it', async () => {
+  const paths: string[] = []
+  await using server = createServer((request, response) => {
+    paths.push(`${request.method} ${request.url}`)
+    response.writeHead(404, { 'content-type': 'application/json' }).end('{"code":404,"message":"not found"}')
+  })
+  const port = await freePort()
+  await once(server.listen(port, '127.0.0.1'), 'listening')
+  const result = await runProgram(['-l', `/ip4/127.0.0.1/tcp/${port}`, 'peers', 'rm', '--allow-one-copy', OTHER])
+  expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('to an upgraded peer with --host') })
+  expect(paths.filter((path) => !path.startsWith('GET'))).toEqual([])
 })

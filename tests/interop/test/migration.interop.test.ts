@@ -83,7 +83,8 @@ describe("after each path in replacing-go.md, unpins leave only the user's pins 
     await addSharded(a.go)
     await site.settled([a.go, b.go], 7)
     const remove = async (peer: Peer, member: Peer) => {
-      await member.ctlOk('peers', 'rm', '--allow-one-copy', peer.id)
+      const consent = member === a.go ? [] : ['--allow-one-copy']
+      await member.ctlOk('peers', 'rm', ...consent, peer.id)
       await peer.exited(90_000)
     }
     const removeGo = async (machine: Machine, member: Peer) => {

@@ -1,4 +1,4 @@
-import { Args, Flags } from '@cluster/cli'
+import { Args, Flags, UsageError } from '@cluster/cli'
 import type { Leftover, PeerId, PeerRemoval, RemovalPlan } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { escapeStrings } from '../../format/escape.ts'
@@ -55,6 +55,7 @@ ${WATCH_HELP}`
     const consent = { isForced: flags.force, allowsOneCopy: flags['allow-one-copy'] }
     const plan = await planOf(client, peers)
     if (plan !== undefined) announce(plan, consent)
+    else if (consent.allowsOneCopy && !consent.isForced) throw new UsageError(NO_ONE_COPY)
     const outcomes: Outcome[] = []
     try {
       await this.forEach(peers, async (peer) => {
@@ -65,6 +66,10 @@ ${WATCH_HELP}`
     }
   }
 }
+
+/** Such a peer would drop the flag, and an upgraded one would then wait for a second copy forever. */
+const NO_ONE_COPY =
+  'the contacted peer runs Go or release 2.0.0, which ignore --allow-one-copy: nothing was removed. Fix: send the command to an upgraded peer with --host. If no peer is upgraded, omit the flag'
 
 interface Consent {
   readonly isForced: boolean
@@ -83,8 +88,10 @@ async function planOf(client: RestClient, peers: readonly PeerId[]): Promise<Rem
 }
 
 function announce({ peers, onlyCopies, warnings }: RemovalPlan, { isForced, allowsOneCopy }: Consent): void {
-  // The peer would refuse only the last of several removals, when the others have already cost their copies.
-  if (peers.length > 1 && onlyCopies.count > 0 && !isForced && !allowsOneCopy) {
+  if (onlyCopies.count > 0 && !isForced && !allowsOneCopy) {
+    // The peer refuses a single removal itself. Of several, it would refuse only the last, when the others have already
+    // cost their copies.
+    if (peers.length === 1) return
     const why = `removing these ${peers.length} peers would leave at most one copy of ${countOf(onlyCopies.count, 'pin')}, so none was removed. To accept that, add --allow-one-copy`
     throw new RestError(409, why, 'ONLY_COPY')
   }
