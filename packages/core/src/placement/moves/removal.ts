@@ -69,12 +69,7 @@ export async function* removePeer(
   assertRemovable(deps, peer)
   await policy.catchUp(options)
   if (!isMember(deps, peer)) {
-    await recordDeparture(deps, peer, options)
-    // Clean up any admin records and addresses left from a former member.
-    await expel(deps, peer, options)
-    deps.logger.warn('the peer to remove is not a member', { peer })
-    const isLockedOut = await deps.admissions.isLockedOut(peer)
-    yield [{ ...NOTHING_MOVED, isRemoved: true, wasMember: false, ...(isLockedOut && { isLockedOut }) }]
+    yield [await removeNonMember(deps, peer, options)]
     return
   }
   // A removal that has begun does not fail on the checks below: it waits until they pass.
@@ -89,7 +84,7 @@ export async function* removePeer(
   if (!hasBegun && !isAbrupt && !ignoresMinimum) assertNotNeeded(peer, first)
   const isLenient = needsLeniency(deps, peer, first, options)
 
-  const withdraw = withdrawalOf(deps, peer)
+  const withdraw = withdrawalOf(deps, peer, options)
   const counter = new DepartureCounter(deps, peer, first)
   let warning = isAbrupt && { lastReplicas: first.lastReplicas }
   try {
@@ -105,14 +100,20 @@ export async function* removePeer(
     }
   } catch (err) {
     // Otherwise the peer would be removed later, as soon as the obstacle is gone, although the caller got an error.
-    if (isOneOf(err, ['QUORUM_NEEDED', 'LAST_REPLICA', 'ONLY_COPY'])) {
-      await withdraw()
-      if (!options.isVoluntary && !adminStates.has('leave', peer)) await deps.admissions.cancelRemoval(peer)
-    }
+    if (isOneOf(err, ['QUORUM_NEEDED', 'LAST_REPLICA', 'ONLY_COPY'])) await withdraw()
     throw err
   }
   const moved = Math.max(0, counter.total - first.short.count)
   yield [{ isRemoved: true, moved, pending: isAbrupt ? moved : 0, ...shortageOf(first), ...warning }]
+}
+
+async function removeNonMember(deps: PlacementDeps, peer: PeerId, options: RemovalOptions): Promise<PeerRemoval> {
+  await recordDeparture(deps, peer, options)
+  // Clean up any admin records and addresses left from a former member.
+  await expel(deps, peer, options)
+  deps.logger.warn('the peer to remove is not a member', { peer })
+  const isLockedOut = await deps.admissions.isLockedOut(peer)
+  return { ...NOTHING_MOVED, isRemoved: true, wasMember: false, ...(isLockedOut && { isLockedOut }) }
 }
 
 /** A peer that an administrator is already removing does not leave of its own accord. */
@@ -139,10 +140,15 @@ function assertRemovable(deps: PlacementDeps, peer: PeerId): void {
 }
 
 /** Returns a function that puts the peer back into its present admin state, such as drained or active. */
-function withdrawalOf({ adminStates }: PlacementDeps, peer: PeerId): () => Promise<void> {
+function withdrawalOf(
+  { adminStates, admissions }: PlacementDeps,
+  peer: PeerId,
+  { isVoluntary }: RemovalOptions,
+): () => Promise<void> {
   const unset = LEAVE_STATES.filter((what) => !adminStates.has(what, peer))
   return async () => {
     for (const what of unset.toReversed()) if (adminStates.has(what, peer)) await adminStates.set(what, peer, 0)
+    if (!isVoluntary && !adminStates.has('leave', peer)) await admissions.cancelRemoval(peer)
   }
 }
 
@@ -279,7 +285,7 @@ function leaverFault({ connectivity }: PlacementDeps, reports: Survey['reports']
  * since it stops either way, and as a member it would also take the quorum from the last peer.
  */
 export async function leaveOrStay(deps: PlacementDeps, reconciler: Reconciler, options: AbortOptions): Promise<void> {
-  const withdraw = withdrawalOf(deps, deps.self)
+  const withdraw = withdrawalOf(deps, deps.self, { isVoluntary: true })
   let last: PeerRemoval | undefined
   try {
     for await ([last] of removePeer(deps, reconciler, deps.self, {
