@@ -127,6 +127,8 @@ it("the peer's own backup of a lost pinset gives a site its versions back, excep
   await flat(
     cluster.bulk(ReadableStream.from([{ type: 'unpin', cid: second, request: (await versions())[0]?.id } as const])),
   )
-  expect(await flat(cluster.restore(once(today), ROOT))).toMatchObject([{ cid: second, change: 'keep' }])
+  expect(await flat(cluster.restore(once(today), ROOT))).toMatchObject([
+    { cid: second, change: 'keep', what: expect.stringMatching(/, removed here$/) },
+  ])
   expect(await versions()).toMatchObject([{ cid: first }])
 })

@@ -98,7 +98,7 @@ async function servedVersions(
     const { name, request: { account, id } = {} } = step.pin
     if (account === undefined || !served.has(nameKeyOf({ account, name }))) return step
     if (!removed.has(`${account} ${id}`)) return { ...step, wasServed: true }
-    return step.change === 'add' ? { change: 'keep', pin: step.pin, what: 'removed since' } : step
+    return step.change === 'add' ? { change: 'keep', pin: step.pin, what: 'version, removed here' } : step
   }
 }
 
