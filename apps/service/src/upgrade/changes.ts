@@ -10,10 +10,12 @@ import { certificateVariables } from './certificate-variables.ts'
 import { closedApis, secretOnClusterPort } from './closed-apis.ts'
 import { emptyVariables } from './empty-variables.ts'
 import { exposedBackups } from './exposed-backups.ts'
+import { fileRights } from './file-rights.ts'
 import { foreignUploads } from './foreign-uploads.ts'
 import { dataFormatOf, isBefore } from './format-marker.ts'
 import { fullKubo } from './full-kubo.ts'
 import { keptVersions } from './kept-versions.ts'
+import { overflowUid } from './overflow-uid.ts'
 import { privateCluster } from './private-cluster.ts'
 import { removedPeers } from './removed-peers.ts'
 import { returningGateway } from './returning-gateway.ts'
@@ -49,6 +51,8 @@ const CHANGES: readonly Change[] = [
   { release: '3.0.0', check: twoPeers },
   { release: '3.0.0', check: returningGateway },
   { release: '3.0.0', check: siteNames },
+  { release: '3.0.0', check: overflowUid },
+  { release: '3.0.0', check: fileRights },
 ]
 
 /** Warns of the changes that affect a peer, since the release that last used its data. */
