@@ -54,8 +54,12 @@ it.each([
   ['Content-Type: application/x-ndjson\r\nConnection: close', 'neither a length nor chunks'],
   ['Content-Length: 0', 'not from the API'],
 ])('fails if the proxy answers with "%s", which could hide a loss', async (headers, why) => {
+  // Before it downloads, `get` asks whether the content is a backup.
+  const noBackup = 'Content-Type: application/json\r\nContent-Length: 27\r\n\r\n{"requests":[],"next":null}'
   const proxy = createTcpServer((socket) =>
-    socket.once('data', () => socket.end(`HTTP/1.1 200 OK\r\n${headers}\r\n\r\n`)),
+    socket.once('data', (request) =>
+      socket.end(`HTTP/1.1 200 OK\r\n${/^GET \S*\/requests/.test(String(request)) ? noBackup : `${headers}\r\n\r\n`}`),
+    ),
   )
   await once(proxy.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void proxy.close())

@@ -79,6 +79,16 @@ const readAll = async (body: AsyncIterable<Uint8Array>): Promise<string> => {
   return text + decoder.decode()
 }
 
+/** If a result is no JSON, its type tells more about the cause than the parser does. */
+function resultOf(text: string, response: TransportResponse): ReturnType<typeof parseJson> {
+  try {
+    return parseJson(text)
+  } catch (err) {
+    checkType(response, 'application/json')
+    throw err
+  }
+}
+
 /** Reads an error response. One that is not the API's may be the page of a proxy, which says nothing about the cluster. */
 async function failureOf(endpoint: Endpoint, response: TransportResponse): Promise<RestError> {
   const { status, via } = response
@@ -177,8 +187,7 @@ export class Exchange {
     const { response, endpoint } = await this.#send(name, call)
     try {
       const text = await readAll(response.body)
-      if (response.header('content-type')?.startsWith('text/html')) checkType(response, 'application/json')
-      return withToJson(codecOf(name)?.decode(parseJson(text))) as ValueOf<N>
+      return withToJson(codecOf(name)?.decode(resultOf(text, response))) as ValueOf<N>
     } catch (err) {
       throw transportError(endpoint, err)
     }
