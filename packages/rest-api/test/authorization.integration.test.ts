@@ -476,8 +476,8 @@ describe('the proxy', () => {
     expect(JSON.stringify(daemon.seen)).not.toMatch(/authorization|cookie/i)
   })
 
-  test('needs no credentials without accounts, and forwards those for the daemon', async () => {
-    const { proxy, daemon, accounts } = await setUp()
+  test('needs no credentials without users and accounts, and forwards those for the daemon', async () => {
+    const { proxy, daemon, accounts } = await setUp({})
     accounts.isEnabled = false
     expect((await proxy('POST /api/v0/id', { authorization: 'Bearer kubo' })).status).toBe(200)
     expect(daemon.seen[0]?.headers).toContain('Bearer kubo')

@@ -15,11 +15,12 @@ it('a corrupt log can be recovered from by following the error message', async (
   truncateSync(walOf(b.setup.folder), 100)
   b.start()
   expect(await b.exited()).toBe(7)
-  expect(b.log).toMatch(/peers rm.*state cleanup.*--bootstrap/)
+  expect(b.log).toMatch(/peers rm.*state cleanup.*--join/)
   // Without IPFS, no peer can confirm that it has the pin.
   await a.ctlOk('peers', 'rm', '--force', b.id)
   expect((await b.service(['state', 'cleanup', '--force'])).code).toBe(0)
-  b.start({ args: ['--bootstrap', c.address] })
+  const [token = ''] = /join1_\S+/.exec(await c.ctlOk('peers', 'invite')) ?? []
+  b.start({ args: ['--join', token] })
   await b.ready()
   await expectPins(b, [cid])
   expect(readdirSync(b.setup.folder)).toContain('raft.old.0')

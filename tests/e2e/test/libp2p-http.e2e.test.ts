@@ -67,7 +67,7 @@ describe('the REST API over libp2p', () => {
     await first.ctlOk('save', folder)
     const list = () => ctl(first.address, '--secret', own.secret, 'pin', 'ls')
     expect((await list()).stdout).toContain('documents')
-    await first.ctlOk('peers', 'rm', removed.id)
+    await first.ctlOk('peers', 'rm', '--allow-one-copy', removed.id)
     expect((await list()).stdout).toContain('which a removed peer knows too')
     expect(await first.ctlOk('pin', 'ls')).toContain('documents')
   })
