@@ -34,6 +34,8 @@ function grantOf(site: Pin): Pin | undefined {
 const hasHad = ({ isOfSameLog, overlap }: Witness, claim: Pin | RequestRecord): boolean =>
   isOfSameLog || overlap.includes(claim)
 const isRelated = ({ isOfSameLog, overlap }: Witness): boolean => isOfSameLog || overlap.isRelated
+/** A restore leaves the links of a running cluster as they are, and reports that (bulk/lost-links.ts). */
+const isRunning = (witnesses: readonly Witness[]): boolean => witnesses.some(({ copy }) => copy.isRunning)
 
 export class Endings {
   readonly list: Ending[] = []
@@ -63,8 +65,7 @@ export class Endings {
       const own = tokens.get(account.name)?.filter(({ createdAt }) => createdAt >= account.createdAt) ?? []
       this.#learnAccount(account, own, merges)
     }
-    // A restore leaves the links of a running cluster as they are (bulk/lost-links.ts).
-    if (this.#witnesses.some((witness) => witness.copy.isRunning && isRelated(witness))) return
+    if (isRunning(this.#witnesses.filter(isRelated))) return
     const heir = this.#heir()
     for (const [key, share] of new Map([...(heir?.shares ?? []), ...file.shares])) this.#learnShare(key, share)
     for (const [cid, pin] of new Map([...(heir?.records ?? []), ...file.records])) {
@@ -185,6 +186,7 @@ export class Endings {
   #learnShare(key: string, share: Pin | RequestRecord): void {
     const isInFile = this.#file.shares.has(key)
     const deciding = this.#deciding((witness) => (isInFile ? hasHad(witness, share) : isRelated(witness)))
+    if (isRunning(deciding)) return
     const stopper = deciding.find(({ shares }) => !shares.has(key))
     if (stopper === undefined) return void this.#shares.set(key, deciding[0]?.shares.get(key) ?? share)
     if (this.#shares.delete(key)) this.#note(stopper, 'link', share.cid, `the link to ${share.cid} stays stopped`)
@@ -197,6 +199,7 @@ export class Endings {
     const deciding = this.#deciding((witness) =>
       isInFile ? [site, ...versions].some((claim) => hasHad(witness, claim)) : isRelated(witness),
     )
+    if (isRunning(deciding)) return
     const remover = deciding.find(({ records }) => servedName(records.get(cid)) === undefined)
     let kept: Pin | undefined = site
     if (remover !== undefined) {
