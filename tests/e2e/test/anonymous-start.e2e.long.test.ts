@@ -13,22 +13,23 @@ const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const forwarded = async ({ setup }: Peer, headers = {}): Promise<number> =>
   (await fetch(`http://127.0.0.1:${setup.ports.proxy}/api/v0/id`, { method: 'POST', headers })).status
 
-it('without accounts, a new peer serves anonymous clients before it has a leader, unless it is configured not to', async () => {
+it('without accounts, a new peer serves anonymous clients before it has a leader, unless it has users', async () => {
   await using kubo = await FakeKubo.start()
   await using cluster = await TestCluster.create()
   const [peer, absent] = await cluster.addPeers(2, { ipfs: { kubo: kubo.api } })
   if (!peer || !absent) throw new Error('expected two peers')
-  await peer.configure({ ...WITH_ADMIN, 'consensus.raft.init_peerset': [peer.id, absent.id] })
+  await peer.configure({ 'consensus.raft.init_peerset': [peer.id, absent.id] })
   await peer.writePeerstore([absent])
   peer.start()
   expect(await within(30_000, [peer], () => forwarded(peer))).toBe(200)
   const intercepted = await fetch(`http://127.0.0.1:${peer.setup.ports.proxy}/api/v0/pin/ls`, { method: 'POST' })
   expect([intercepted.status, await intercepted.text()]).toEqual([503, expect.stringContaining('still starting')])
-  const authorization = `Basic ${btoa(`${ADMIN.user}:${ADMIN.password}`)}`
-  const named = await fetch(`${peer.restUrl}/names/docs?cid=bafkqaaa`, { method: 'POST', headers: { authorization } })
+  const named = await fetch(`${peer.restUrl}/names/docs?cid=bafkqaaa`, { method: 'POST' })
   expect([named.status, await named.text()]).toEqual([503, expect.stringContaining('still starting')])
   await peer.stop()
-  peer.start({ env: { CLUSTER_REQUIRECREDENTIALS: 'true' } })
+  await peer.configure(WITH_ADMIN)
+  peer.start()
+  const authorization = `Basic ${btoa(`${ADMIN.user}:${ADMIN.password}`)}`
   expect(await within(30_000, [peer], () => forwarded(peer))).toBe(401)
   expect(await forwarded(peer, { authorization })).toBe(200)
 })

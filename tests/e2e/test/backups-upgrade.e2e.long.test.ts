@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { PUBLIC_BACKUPS } from '@cluster/interface'
 import { expect, it } from 'vitest'
 import { ADMIN, adminOf, newAccount, WITH_ADMIN } from '../src/accounts.ts'
 import { Backup, BULK_BYTES, packBytes, type Route } from '../src/backups.ts'
@@ -138,6 +139,8 @@ it('a first account keeps the way back to 1.3.0 open, and the switch shuts that 
   founder.setup.programs = undefined
   founder.start()
   await founder.ready()
+  // Release 1.3.0 does not tell whether its node is private, which would be the first reason to refuse it.
+  await adminOf(founder).pin(PUBLIC_BACKUPS.cid)
   const late = await cluster.addPeer({ programs: old })
   late.start({ args: ['--bootstrap', founder.address] })
   await within(60_000, [late], async () => expect(late.log).toContain('runs an earlier release'))

@@ -15,8 +15,9 @@ describeEachGo('%s', (kind) => {
     const writer = new Writer(() => targets, cidOf, 'replace')
     const [seed] = group
     if (!seed) throw new Error('three peers')
+    // These Go peers have no IPFS, so two others must be there to keep the pins.
+    const member = await cluster.joinOurs(seed)
     for (const go of group) {
-      const member = cluster.ours[0] ?? seed
       const ours = await cluster.joinOurs(member)
       targets = alive().filter((peer) => peer !== go)
       // A removal reads every pin, which can outlast the timeout of `call` on a busy machine. Its speed is tested with a
