@@ -4,7 +4,9 @@ import { holderOfFolder } from '@cluster/runtime/lock'
 import { servesStrangers } from '../config/ipfs-network.ts'
 import { type Finding, printable, warn } from '../doctor/finding.ts'
 import { clientOf } from '../status/own-client.ts'
+import { hasAccounts } from './accounts-marker.ts'
 import { allRequests } from './requests.ts'
+import { askRunningPeer } from './running-peer.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
 // Release 1.3.0 rejects the key `private_swarm` in service.json.
@@ -60,7 +62,12 @@ export const isAccepted = (client: RestClient): Promise<boolean> =>
     (err: unknown) => (err instanceof RestError && err.status === 404 ? false : Promise.reject(err)),
   )
 
-export async function hasSaved(client: RestClient): Promise<boolean> {
+/** Only a running peer can tell whether there are backups. */
+export const hasBackupsOrAccounts = async (peer: UpgradedPeer): Promise<boolean> =>
+  peer.config.consensus.raft !== undefined &&
+  (hasAccounts(peer.config) || (await askRunningPeer(peer, hasSaved)) === true)
+
+async function hasSaved(client: RestClient): Promise<boolean> {
   for await (const request of allRequests(client)) if (pinMarks(request).savedFrom !== undefined) return true
   return false
 }

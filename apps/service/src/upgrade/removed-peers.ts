@@ -1,13 +1,10 @@
 import { type Finding, warn } from '../doctor/finding.ts'
-import { hasAccounts } from './accounts-marker.ts'
-import { hasSaved } from './exposed-backups.ts'
-import { askRunningPeer } from './running-peer.ts'
+import { hasBackupsOrAccounts } from './exposed-backups.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
 /** Up to 2.0.0, the secret admitted any peer, and no removal was recorded. */
 export async function removedPeers(peer: UpgradedPeer): Promise<Finding | undefined> {
-  if (peer.config.consensus.raft === undefined) return undefined
-  if (!hasAccounts(peer.config) && !(await askRunningPeer(peer, hasSaved))) return undefined
+  if (!(await hasBackupsOrAccounts(peer))) return undefined
   return warn(
     'removals',
     'this cluster has backups or accounts. After the upgrade, once you remove a peer, that peer and new ones can no longer join with the secret and --bootstrap alone. Earlier removals do not count',
