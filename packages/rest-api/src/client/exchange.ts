@@ -80,11 +80,11 @@ const readAll = async (body: AsyncIterable<Uint8Array>): Promise<string> => {
 }
 
 /** If a result is no JSON, its type tells more about the cause than the parser does. */
-function resultOf(text: string, response: TransportResponse): ReturnType<typeof parseJson> {
+function resultOf(text: string, response: TransportResponse, endpoint: Endpoint): ReturnType<typeof parseJson> {
   try {
     return parseJson(text)
   } catch (err) {
-    checkType(response, 'application/json')
+    checkType(response, 'application/json', endpointText(endpoint))
     throw err
   }
 }
@@ -187,7 +187,7 @@ export class Exchange {
     const { response, endpoint } = await this.#send(name, call)
     try {
       const text = await readAll(response.body)
-      return withToJson(codecOf(name)?.decode(resultOf(text, response))) as ValueOf<N>
+      return withToJson(codecOf(name)?.decode(resultOf(text, response, endpoint))) as ValueOf<N>
     } catch (err) {
       throw transportError(endpoint, err)
     }

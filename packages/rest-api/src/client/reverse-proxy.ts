@@ -30,10 +30,10 @@ export const isEmptySuccess = ({ status, header }: TransportResponse): boolean =
   status === 200 && header('content-type') === undefined && header('content-length') === '0'
 
 /** Keeps the page of another server, such as the login form of a proxy, from being taken for a result. */
-export function checkType({ header }: TransportResponse, expected: string): void {
+export function checkType({ header }: TransportResponse, expected: string, from = ''): void {
   const [type = ''] = (header('content-type') ?? '').split(';')
   if (type.trim() === expected) return
-  const why = `the response has the type ${JSON.stringify(type)} instead of ${expected}`
+  const why = `the response${from && ` of ${from}`} has the type ${JSON.stringify(type)} instead of ${expected}`
   throw new RestError(502, `${why}: check that the address is that of a peer's REST API`)
 }
 
