@@ -238,7 +238,11 @@ describe('the dashboard', NEEDS_CHROMIUM, () => {
     // On a phone, the main navigation is a bar at the bottom of the screen, which the path must not join.
     await page.setViewportSize({ width: 390, height: 844 })
     const path = page.getByRole('navigation', { name: 'Path' })
-    expect((await path.boundingBox())?.y).toBeLessThan((await page.locator('.files').boundingBox())?.y ?? 0)
+    // The page may still scroll after the resize, so both are measured in one step.
+    const gap = await path.evaluate(
+      (nav) => nav.ownerDocument.querySelector('.files').getBoundingClientRect().y - nav.getBoundingClientRect().y,
+    )
+    expect(gap).toBeGreaterThan(0)
     await page.setViewportSize({ width: 1280, height: 900 })
     await path.getByRole('button', { name: 'album' }).click()
     expect(await archive('Download a as tar')).toContain('b c/drawing.png')
