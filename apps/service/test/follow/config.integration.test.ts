@@ -136,7 +136,7 @@ describe('a template that trusts everyone', () => {
 
   it('fails the upgrade check, with a fix that suits release 2.0.0', async () => {
     const { load, folder, source } = await follower()
-    await load(OPEN).catch(() => undefined)
+    await expect(load(OPEN)).rejects.toThrow(REFUSED)
     writeFileSync(join(folder, 'template.json'), JSON.stringify({ source, ...OPEN }))
     const session = await sessionFor({ folder, force: false, logger: new MemoryLogger(), env: {} })
     const lines = (await Array.fromAsync(upgradeFindings(session))).map(findingLine)
@@ -152,9 +152,8 @@ describe('a template that trusts everyone', () => {
 
   it('is refused as the source of a daemon in follower mode, but not of another', async () => {
     const { load, folder } = await follower()
-    await load(
-      merged(JSON.parse(goldenText('service.json')), { consensus: { raft: null, ...(OPEN.consensus as JsonObject) } }),
-    ).catch(() => undefined)
+    const consensus = { raft: null, ...(OPEN.consensus as JsonObject) }
+    await expect(load(merged(JSON.parse(goldenText('service.json')), { consensus }))).rejects.toThrow(REFUSED)
     const daemon = (env: Record<string, string>) => loadConfig({ folder, env, logger: new MemoryLogger() })
     await expect(daemon({ CLUSTER_FOLLOWERMODE: 'true' })).rejects.toThrow(REFUSED)
     expect((await daemon({})).config.consensus.crdt?.trusted_peers).toContain('*')
