@@ -1,18 +1,30 @@
 import { execFileSync } from 'node:child_process'
+import { hash } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
-import { createServer, get, type IncomingMessage } from 'node:http'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { expect, it, onTestFinished } from 'vitest'
-import { AS_ADMIN, list, type Recording, WEBHOOK } from '../releases/recording.ts'
-import { ADMIN, adminOf } from '../src/accounts.ts'
+import { Client } from '../releases/client.ts'
+import { type NameRouter, startNameRouter } from '../releases/name-router.ts'
+import {
+  type Backup,
+  type FollowedName,
+  partsOf,
+  type Recording,
+  type UnfinishedUpload,
+  type View,
+  WEBHOOK,
+} from '../releases/recording.ts'
+import { adminOf } from '../src/accounts.ts'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { freePorts } from '../src/ports.ts'
 
+const DAY_MS = 86_400_000
 const RELEASES = join(import.meta.dirname, '../releases')
 const ARCHIVES = readdirSync(RELEASES).filter((name) => name.endsWith('.tar.gz'))
 
@@ -41,7 +53,7 @@ async function receiveWebhooks({ setup }: Peer): Promise<{ timestamp: string }[]
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void server.close().closeAllConnections())
   const proxy = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  setup.env = { ...setup.env, HTTP_PROXY: proxy, http_proxy: proxy, NO_PROXY: '', no_proxy: '' }
+  setup.env = { ...setup.env, HTTP_PROXY: proxy, http_proxy: proxy, NO_PROXY: '127.0.0.1', no_proxy: '127.0.0.1' }
   return events
 }
 
@@ -54,83 +66,146 @@ async function unpack(cluster: TestCluster, archive: string) {
   execFileSync('tar', ['-xzmf', join(RELEASES, archive), '--no-same-owner', '-C', folder])
   const read = (name: string) => readFileSync(join(folder, name), 'utf8')
   const recording: Recording = JSON.parse(read('recording.json'), withoutChanges)
-  const [gateway = 0] = await freePorts(1)
-  const hasGateway = JSON.parse(read('service.json')).api.gateway !== undefined
-  if (hasGateway) await peer.configure({ 'api.gateway.http_listen_multiaddress': `/ip4/127.0.0.1/tcp/${gateway}` })
-  const aheadMs = recording.stoppedAt - Date.now()
-  const clock = encodeURIComponent(`const { now } = Date; Date.now = () => now() + ${aheadMs}`)
-  const NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} --import=data:text/javascript,${clock}`
-  peer.setup.env = { ...peer.initEnv, NODE_OPTIONS }
-  return { peer, recording, gateway, hasWebhook: read('service.json').includes(WEBHOOK.url), read }
+  const [gateway = 0, s3 = 0] = await freePorts(2)
+  const { api } = JSON.parse(read('service.json'))
+  for (const [name, port] of Object.entries({ gateway, s3 }))
+    if (api[name] !== undefined)
+      await peer.configure({ [`api.${name}.http_listen_multiaddress`]: `/ip4/127.0.0.1/tcp/${port}` })
+  peer.setup.env = peer.initEnv
+  const client = new Client({ peer, ports: { gateway, s3 }, credentials: recording, home: cluster.folder })
+  client.setClock(recording.stoppedAt)
+  return { peer, client, recording, hasWebhook: read('service.json').includes(WEBHOOK.url), read }
 }
 
-async function expectLists(peer: Peer, lists: Recording['lists']): Promise<void> {
+async function restart(peer: Peer): Promise<void> {
+  expect(await peer.stop()).toBe(0)
+  peer.start()
+  await peer.ready()
+}
+
+async function expectLists(peer: Peer, client: Client, lists: Recording['lists']): Promise<void> {
   await within(40_000, [peer], async () => {
     for (const [route, items] of Object.entries(lists))
-      expect(await list(peer, route), route).toMatchObject({ status: 200, items })
+      expect(await client.list('admin', route), route).toMatchObject({ status: 200, items })
   })
 }
 
-async function expectContent(peer: Peer, { files, tokens, pages, blocked }: Recording, gateway: number): Promise<void> {
+async function expectContent(client: Client, { files, tokens, pages, blocked }: Recording): Promise<void> {
   for (const [path, content] of Object.entries(files)) {
-    const response = await fetch(`${peer.restUrl}/content/ipfs/${path}`, { headers: { authorization: AS_ADMIN } })
-    expect([path, response.status, Buffer.from(await response.bytes()).toString('base64')]).toEqual([
-      path,
-      200,
-      content,
-    ])
+    const response = await client.fetch('admin', `/content/ipfs/${path}`)
+    expect([path, response.status, (await response.bytes()).toBase64()]).toEqual([path, 200, content])
   }
-  for (const [account, token] of Object.entries(tokens))
-    expect((await list(peer, '/account', `Bearer ${token}`)).items).toMatchObject([{ account: { name: account } }])
-  const visit = (url: string) => {
-    const { host, pathname } = new URL(url)
-    const options = { host: '127.0.0.1', port: gateway, path: pathname, headers: { host }, agent: false }
-    return new Promise<IncomingMessage>((resolve, reject) => get(options, resolve).on('error', reject))
-  }
-  for (const [url, page] of Object.entries(pages)) expect(await text(await visit(url))).toBe(page)
-  for (const url of blocked) expect((await visit(url)).resume().statusCode).toBe(410)
+  for (const name of Object.keys(tokens))
+    expect((await client.list(name, '/account')).items).toMatchObject([{ account: { name } }])
+  for (const [url, body] of Object.entries(pages)) expect(await client.visit(url), url).toMatchObject({ body })
+  for (const url of blocked) expect(await client.visit(url), url).toMatchObject({ status: 410 })
 }
 
-const ctl = (peer: Peer, ...args: readonly string[]) =>
-  peer.ctlOk('--force-http', '--basic-auth', `${ADMIN.user}:${ADMIN.password}`, ...args)
+async function expectViews(client: Client, views: readonly View[] = []): Promise<void> {
+  for (const { question, answer } of views)
+    expect.soft(await client.ask(question), JSON.stringify(question)).toMatchObject(answer)
+}
+
+/** Undoes the removals, and rolls the sites back. */
+async function expectReversals(peer: Peer, client: Client, { reversals, removed }: Recording): Promise<void> {
+  if (reversals === undefined) {
+    const unpin = (await Array.fromAsync(adminOf(peer).operations())).find(({ command }) => command === 'unpin')
+    await client.ctl('admin', `undo ${unpin?.operation}`)
+  }
+  for (const { as, ctl } of reversals ?? []) await client.ctl(as, ctl)
+  for (const root of removed) await client.ctl('admin', `status --wait ${root}`)
+  // The node has no other source for what this deletes.
+  await client.ctl('admin', 'ipfs gc --force')
+  for (const { views } of reversals ?? []) await expectViews(client, views)
+}
+
+async function expectCompletion(client: Client, { as, object, headers, etags }: UnfinishedUpload): Promise<void> {
+  const [s3, parts] = [client.s3(as), partsOf(as)]
+  const second = await s3.uploadPart({ ...object, PartNumber: 2, Body: parts[1] })
+  const Parts = [etags[0], second.ETag, etags[1]].map((ETag, index) => ({ ETag, PartNumber: index + 1 }))
+  await s3.completeMultipartUpload({ ...object, MultipartUpload: { Parts } })
+  const input = { Bucket: object.Bucket, Key: object.Key }
+  const sha256 = hash('sha256', Buffer.concat(parts))
+  expect(await client.ask({ as, s3: 'getObject', input })).toMatchObject({ ...headers, sha256 })
+}
+
+/** A backup refuses another source, and applies its policy to a version that takes it over. */
+async function expectNextVersion(peer: Peer, client: Client, backup: Backup): Promise<void> {
+  const { as, name, source, keptAfterNext } = backup
+  const folder = join(peer.setup.folder, '../moved', as, name)
+  mkdirSync(folder, { recursive: true })
+  for (const file of ['one', 'two']) writeFileSync(join(folder, file), `${folder}\n`)
+  const refusal = await client.tryCtl(as, `save moved/${as}/${name}`)
+  expect(refusal.stderr).toContain(`the backup of ${source}.`)
+  const kept = [await client.ctl(as, `save --take-over moved/${as}/${name}`), ...keptAfterNext]
+  await within(20_000, [peer], async () =>
+    expect((await client.ctl(as, `pin versions -q ${name}`)).split('\n'), `${name} of ${as}`).toEqual(kept),
+  )
+}
+
+async function expectFollowing(peer: Peer, client: Client, router: NameRouter, followed: FollowedName): Promise<void> {
+  expect(router.answers, 'the lookups that found the older record, and changed nothing').toBeGreaterThan(0)
+  router.records.set(followed.key, followed.newerRecord)
+  await within(20_000, [peer], async () =>
+    expect((await client.ctl('admin', `pin versions -q ${followed.name}`)).split('\n')).toEqual(followed.nextVersions),
+  )
+}
+
+/** Two days later, the daily backups are overdue, and the expiring links have ended. */
+async function expectDeadlines(peer: Peer, client: Client, recording: Recording): Promise<void> {
+  const { stoppedAt, backups = [], expiring = [] } = recording
+  client.setClock(stoppedAt + 2 * DAY_MS)
+  await restart(peer)
+  for (const url of expiring) expect(await client.visit(url), url).toMatchObject({ status: 404 })
+  for (const [as, own] of Map.groupBy(backups, ({ as }) => as)) {
+    const daily = backups.filter((backup) => backup.isDaily && (as === 'admin' || own.includes(backup)))
+    const health = await client.ctl(as, 'health', 4)
+    const overdue = [...health.matchAll(/The backup "(\w+)"/g)].map(([, name]) => name)
+    expect(overdue.sort(), health).toEqual(daily.map(({ name }) => name).sort())
+  }
+}
+
+const formatAtStart = (archive: string): number => (archive < '1.1.0' ? 3 : archive < '2.0.0' ? 4 : 5)
 
 it.each(ARCHIVES)('the data directory %s opens whole, and stays so after finalize-upgrade', async (archive) => {
   await using cluster = await TestCluster.create()
-  const { peer, recording, gateway, hasWebhook, read } = await unpack(cluster, archive)
-  const isRaft = archive.includes('raft')
+  const { peer, client, recording, hasWebhook, read } = await unpack(cluster, archive)
+  const { removed, views, uploads = [], backups = [], followed = [] } = recording
   const events = await receiveWebhooks(peer)
+  using router = await startNameRouter(peer)
+  for (const { key, olderRecord } of followed) router.records.set(key, olderRecord)
   const check = await peer.service(['upgrade-check'])
   expect([check.code, check.stdout]).toEqual([0, expect.stringMatching(/^PASS {2}data: /m)])
   peer.start()
   await peer.ready()
-  await expectLists(peer, recording.lists)
-  const { removed } = recording
+  await expectLists(peer, client, recording.lists)
   const isPinned = ([path]: readonly string[]) => !removed.some((root) => path?.startsWith(root))
   const files = Object.fromEntries(Object.entries(recording.files).filter(isPinned))
-  await expectContent(peer, { ...recording, files }, gateway)
+  await expectContent(client, { ...recording, files })
+  await expectViews(client, views)
   const queued = () => events.filter(({ timestamp }) => Date.parse(timestamp) < recording.stoppedAt)
   if (hasWebhook) await within(40_000, [peer], async () => expect(queued()).not.toEqual([]))
 
-  if (isRaft) {
+  if (archive.includes('raft')) {
     const formatOf = () => JSON.parse(read('raft.format')).format
-    expect(formatOf()).toBe(archive.startsWith('1.0.0') ? 3 : 4)
-    expect(await adminOf(peer).finalizeUpgrade()).toMatchObject({ hasSwitched: true })
+    expect(formatOf()).toBe(formatAtStart(archive))
+    expect(await adminOf(peer).finalizeUpgrade()).toMatchObject({ hasSwitched: formatAtStart(archive) < 5 })
     expect(formatOf()).toBe(5)
   }
-  expect(await peer.stop()).toBe(0)
-  peer.start()
-  await peer.ready()
+  await restart(peer)
   // Format 5 counts the blocks that versions share once, so the usage in bytes may have fallen.
   const withoutBytes = (key: string, value: object) => (key === 'usage' ? { ...value, bytes: undefined } : value)
-  await expectLists(peer, JSON.parse(JSON.stringify(recording.lists, withoutBytes)))
+  await expectLists(peer, client, JSON.parse(JSON.stringify(recording.lists, withoutBytes)))
+  await expectViews(client, views)
 
-  // The node has no other source for the removed content.
-  const unpin = (await Array.fromAsync(adminOf(peer).operations())).find(({ command }) => command === 'unpin')
-  await ctl(peer, 'undo', unpin?.operation ?? '')
-  for (const root of removed) await ctl(peer, 'status', '--wait', root)
-  await ctl(peer, 'ipfs', 'gc', '--force')
-  await expectContent(peer, recording, gateway)
-  await ctl(peer, 'verify', '--full')
+  await expectReversals(peer, client, recording)
+  // The rollbacks have changed the pages.
+  await expectContent(client, recording.reversals ? { ...recording, pages: {} } : recording)
+  for (const upload of uploads) await expectCompletion(client, upload)
+  for (const backup of backups) await expectNextVersion(peer, client, backup)
+  for (const name of followed) await expectFollowing(peer, client, router, name)
+  await client.ctl('admin', 'verify --full')
+  if (recording.expiring) await expectDeadlines(peer, client, recording)
   expect(peer.log).not.toMatch(/\tERROR\t|corrupt/)
 })
 
