@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { createImporter, type ImportOptions } from '@cluster/importer'
+import { importZeros } from '@cluster/importer/harness'
 import type { AddSource } from '@cluster/interface'
 import { Kubo, kuboMissing, SeededRandom, skipFor } from '@cluster/testkit'
 import * as fc from 'fast-check'
@@ -15,7 +16,6 @@ import { file, pieces, upload } from '../../importer/test/uploads.ts'
 import { carOf, listingOf } from '../src/index.ts'
 import { Store } from './store.ts'
 import { flagsOf, LARGE_FILES, type Variant, variantsOf } from './variants.ts'
-import { importZeros } from './zeros.ts'
 
 const random = new SeededRandom(fc.readConfigureGlobal().seed ?? 1)
 const key = random.bytes(16)

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { importZeros } from '@cluster/importer/harness'
 import { expect, it } from 'vitest'
 import { rangesOf, Store } from './store.ts'
 import { LARGE_FILES } from './variants.ts'
-import { importZeros } from './zeros.ts'
 
 const KUBO: Record<string, string> = JSON.parse(readFileSync(join(import.meta.dirname, 'golden/zeros.json'), 'utf8'))
 

@@ -1,6 +1,7 @@
 import { buffer } from 'node:stream/consumers'
 import { type BlockDisk, readBack, unixFsOf } from '@cluster/connector-kit'
 import { createImporter } from '@cluster/importer'
+import { importZeros } from '@cluster/importer/harness'
 import { type AddSource, ClusterError } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { CarReader } from '@ipld/car'
@@ -15,7 +16,6 @@ import { carOf, fileContent, listingOf, nodeOf, resolvePath, tarOf } from '../sr
 import { type Garbage, malform } from './malformed.ts'
 import { rangesOf, Store } from './store.ts'
 import type { Variant } from './variants.ts'
-import { importZeros } from './zeros.ts'
 
 const MIB = 1 << 20
 const BALANCED = { chunker: `size-${MIB}`, layout: 'balanced', cidVersion: 1 } as const

@@ -1,11 +1,11 @@
 import { addOptionsOf } from '@cluster/interface'
 import { CID } from 'multiformats/cid'
-import { parseChunker } from '../../importer/src/chunkers.ts'
-import { balanced, trickle } from '../../importer/src/file-layout.ts'
-import { hasherNamed } from '../../importer/src/hashers.ts'
-import type { ImportOptions } from '../../importer/src/index.ts'
-import { type Node, NodeMaker, type PutBlock } from '../../importer/src/nodes.ts'
-import { pieces } from '../../importer/test/uploads.ts'
+import { parseChunker } from '../src/chunkers.ts'
+import { balanced, trickle } from '../src/file-layout.ts'
+import { hasherNamed } from '../src/hashers.ts'
+import type { ImportOptions } from '../src/index.ts'
+import { type Node, NodeMaker, type PutBlock } from '../src/nodes.ts'
+import { pieces } from './uploads.ts'
 
 /** Replaces the zeros of every chunk with the same bytes. */
 type Paint = (chunk: Uint8Array) => void

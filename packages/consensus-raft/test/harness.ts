@@ -1,0 +1,12 @@
+/** What the tests of other packages take from this one. It is neither built nor published. */
+export { withTraces } from '../src/log/traces.ts'
+export {
+  decodeLogStatus,
+  encodeLogStatus,
+  type LogStatusHandler,
+  type RequestLogStatus,
+} from '../src/membership/log-status.ts'
+export { contactTarget, expectMembership } from '../src/start/join.ts'
+export { cidOf, PEERS, pinEntry, unpinEntry } from './commands.ts'
+export { Group } from './session/group.ts'
+export { infoOf } from './start/peer-info.ts'
