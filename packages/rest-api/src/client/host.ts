@@ -3,6 +3,7 @@ import { publicUrl } from '@cluster/interface'
 /** The address of a REST API. */
 export interface Endpoint {
   readonly protocol: 'http:' | 'https:'
+  /** As in a URL: an IPv6 address is in brackets. */
   readonly hostname: string
   readonly port: number
   /** The path of a Unix socket. If set, `hostname` and `port` are ignored. */
@@ -21,6 +22,8 @@ const fail = (host: string, why: string): never => {
 
 const portOf = (host: string, text: string | undefined): number =>
   text !== undefined && /^\d{1,5}$/.test(text) && Number(text) < 65_536 ? Number(text) : fail(host, 'bad port')
+
+const bracketIpv6 = (host: string): string => (/^[^[]*:.*:/.test(host) ? `[${host}]` : host)
 
 const fromUrl = (host: string): Endpoint => {
   if (!URL.canParse(host)) return fail(host, 'bad hostname or port')
@@ -45,9 +48,10 @@ const fromMultiaddr = (host: string, tls: boolean): Endpoint => {
   if (name === 'unix') return { protocol, hostname: 'unix', port: 0, socketPath: host.slice('/unix'.length), base: '' }
   if (name === 'p2p' || name === 'dnsaddr' || rest.includes('p2p')) return fromLibp2p(host)
   if (!HOST_PROTOCOLS.has(name) || value === '') return fail(host, 'use /ip4, /ip6, /dns with /tcp, /unix, or a URL')
-  if (transport === undefined) return { protocol, hostname: value, port: DEFAULT_PORT, base: '' }
+  const hostname = bracketIpv6(value)
+  if (transport === undefined) return { protocol, hostname, port: DEFAULT_PORT, base: '' }
   if (transport !== 'tcp') return fail(host, 'use /tcp')
-  return { protocol, hostname: value, port: portOf(host, port), base: '' }
+  return { protocol, hostname, port: portOf(host, port), base: '' }
 }
 
 /**
@@ -63,7 +67,7 @@ export const parseHost = (written: string, tls = false): Endpoint => {
   const host = written.trim().replace(/(?<=[^/:])\/+$/, '')
   if (host.startsWith('/')) return fromMultiaddr(host, tls)
   if (/^[a-z]+:\/\//i.test(host)) return fromUrl(host)
-  const name = /^[^[]*:.*:/.test(host) ? `[${host}]` : host
+  const name = bracketIpv6(host)
   const endpoint = fromUrl(`${tls ? 'https' : 'http'}://${name}`)
   // A bare hostname defaults to port 9094, not to 80 or 443.
   return /^(\[.*\]|[^:/]+)$/.test(name) ? { ...endpoint, port: DEFAULT_PORT } : endpoint
