@@ -11,7 +11,7 @@ const ROOT = join(import.meta.dirname, '..')
 /** Platform adapters: the only source files that may use the system clock, randomness and timers directly. */
 const ADAPTERS = [
   /^apps\//,
-  /^packages\/(testkit|runtime)\//,
+  /^packages\/(testkit|testkit-base|runtime)\//,
   /^packages\/dashboard\/src\/(page\/|format\.ts$)/,
   /^packages\/core\/src\/node\/start-peer\.ts$/,
   /^packages\/host\/src\/(mdns|address-changes|yamux\/pace)\.ts$/,
@@ -293,7 +293,7 @@ describe('documents', () => {
   it('list every public package in packages/README.md', () => {
     const list = read('packages/README.md')
     const names = REPOSITORY_FILES.flatMap((file) => /^packages\/([^/]+)\/package\.json$/.exec(file)?.[1] ?? [])
-    expect(names.filter((name) => !list.includes(`](${name})`))).toEqual(['testkit'])
+    expect(names.filter((name) => !list.includes(`](${name})`))).toEqual(['testkit-base', 'testkit'])
   })
 
   it('call scripts with `pnpm run` if pnpm has a built-in command of the same name', () => {

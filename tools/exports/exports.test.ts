@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { exampleOf } from './exports.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
-const packages = readdirSync(join(ROOT, 'packages')).filter((name) => name !== 'testkit' && name !== 'README.md')
+const packages = readdirSync(join(ROOT, 'packages')).filter((name) => !/^testkit|^README/.test(name))
 
 it('the README of each package begins with how to install it, and the example of its index.ts', () => {
   const wrong = packages.filter((name) => {

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { needs } from '../../packages/testkit/src/needs.ts'
+import { needs } from '../../packages/testkit/src/index.ts'
 import { ROOT } from './commands.ts'
 
 /** Returns the path of a program, or an empty string. */

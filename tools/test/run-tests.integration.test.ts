@@ -16,7 +16,7 @@ interface Setup {
 async function summaryOf(source: string, { skipReason, isCi = false, file = 'a.test.js' }: Setup = {}) {
   const root = await mkdtemp(join(tmpdir(), 'stage-'))
   onTestFinished(() => rm(root, { recursive: true }))
-  const imports = `import { needs } from ${literal('../../packages/testkit/src/needs.ts')}`
+  const imports = `import { needs } from ${literal('../../packages/testkit-base/src/needs.ts')}`
   await mkdir(dirname(join(root, file)), { recursive: true })
   await writeFile(join(root, file), `${imports}\n${source}`)
   const program = `

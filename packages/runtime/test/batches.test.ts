@@ -1,5 +1,5 @@
+import { VirtualClock } from '@cluster/testkit-base'
 import { expect, test, vi } from 'vitest'
-import { VirtualClock } from '../../testkit/src/index.ts'
 import type { OneAtATime } from '../src/batches.ts'
 import { type BatchedCall, Batches, yieldToEventLoop } from '../src/index.ts'
 

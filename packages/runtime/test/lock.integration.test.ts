@@ -4,8 +4,8 @@ import { chmodSync, existsSync, mkdtempSync, rmSync, statSync, writeFileSync } f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { needsUnprivileged, UNPRIVILEGED } from '@cluster/testkit-base'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { needsUnprivileged, UNPRIVILEGED } from '../../testkit/src/index.ts'
 import { holderOfFolder, lockFolder } from '../src/lock.ts'
 
 function temporaryFolder(): string {

@@ -1,6 +1,6 @@
 import { ClusterError } from '@cluster/interface'
+import { MemoryLogger, VirtualClock } from '@cluster/testkit-base'
 import { expect, it } from 'vitest'
-import { MemoryLogger, VirtualClock } from '../../testkit/src/index.ts'
 import { Loop } from '../src/loop.ts'
 
 it.each([

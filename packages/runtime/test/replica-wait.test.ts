@@ -1,5 +1,5 @@
+import { VirtualClock } from '@cluster/testkit-base'
 import { expect, it } from 'vitest'
-import { VirtualClock } from '../../testkit/src/index.ts'
 import { replicaPolls } from '../src/replica-wait.ts'
 
 it.each([

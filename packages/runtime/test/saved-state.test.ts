@@ -1,5 +1,5 @@
+import { MemoryFiles } from '@cluster/testkit-base'
 import { expect, it } from 'vitest'
-import { MemoryFiles } from '../../testkit/src/index.ts'
 import { SavedState } from '../src/index.ts'
 
 const number = { safeParse: (value: unknown) => ({ success: true as const, data: Number(value) }) }

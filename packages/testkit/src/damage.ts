@@ -1,4 +1,4 @@
-import type { SeededRandom } from './random.ts'
+import type { SeededRandom } from '@cluster/testkit-base'
 
 /** msgpack prefixes that declare huge lengths or deep nesting. */
 const CLAIMS: readonly (readonly number[])[] = [

@@ -1,6 +1,6 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { SeededRandom } from './random.ts'
+import type { SeededRandom } from '@cluster/testkit-base'
 
 /**
  * Flips `perFile` single bits in each file of a directory, one at a time, and yields a description of each flip. Each

@@ -1,4 +1,4 @@
-import type { SeededRandom } from './random.ts'
+import type { SeededRandom } from '@cluster/testkit-base'
 
 /** The subset of a libp2p stream that `misuse` needs. */
 interface MisusableStream {

@@ -1,6 +1,3 @@
-// The testkit helpers are imported by file path. This package cannot depend on @cluster/testkit, because testkit
-// depends on this package.
-
 import {
   canonicalCid,
   cidFromBytes,
@@ -10,12 +7,12 @@ import {
   parseCid,
   snapshotKey,
 } from '@cluster/interface/forms'
+import { SeededRandom } from '@cluster/testkit-base'
 import { base32upper } from 'multiformats/bases/base32'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 import { describe, expect, test } from 'vitest'
-import { SeededRandom } from '../../../testkit/src/random.ts'
 
 /** The result of `run`, or 'refused' if it throws. */
 const outcome = <T>(run: () => T): T | 'refused' => {

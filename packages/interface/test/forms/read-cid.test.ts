@@ -1,12 +1,9 @@
-// The testkit helpers are imported by file path. This package cannot depend on @cluster/testkit, because testkit
-// depends on this package.
-
 import { canonicalCid } from '@cluster/interface/forms'
+import { SeededRandom } from '@cluster/testkit-base'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { describe, expect, test } from 'vitest'
-import { SeededRandom } from '../../../testkit/src/random.ts'
 
 const SEEDS = [1, 2, 3]
 const digestOf = (bytes: Uint8Array) => Digest.create(0x12, bytes)

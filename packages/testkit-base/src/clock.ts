@@ -1,13 +1,11 @@
-import type { Clock, Timer } from '@cluster/interface'
-
 interface Entry {
   at: number
   order: number
   run: () => void
 }
 
-/** A clock that only moves on `advance`. Timers due at the same time run in the order they were scheduled. */
-export class VirtualClock implements Clock {
+/** A `Clock` that only moves on `advance`. Timers due at the same time run in the order they were scheduled. */
+export class VirtualClock {
   #now: number
   #order = 0
   #timers = new Set<Entry>()
@@ -24,7 +22,7 @@ export class VirtualClock implements Clock {
     return this.#now
   }
 
-  schedule(delayMs: number, run: () => void): Timer {
+  schedule(delayMs: number, run: () => void): { cancel(): void } {
     const entry = { at: this.#now + Math.max(0, delayMs), order: this.#order++, run }
     this.#timers.add(entry)
     return { cancel: () => void this.#timers.delete(entry) }

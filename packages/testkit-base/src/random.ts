@@ -1,7 +1,5 @@
-import type { Random } from '@cluster/interface'
-
-/** A deterministic, seeded random number generator (mulberry32). */
-export class SeededRandom implements Random {
+/** A deterministic `Random` (mulberry32). */
+export class SeededRandom {
   readonly seed: number
   #state: number
 

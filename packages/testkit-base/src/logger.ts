@@ -1,4 +1,4 @@
-import type { LogFields, Logger } from '@cluster/interface'
+type LogFields = Readonly<Record<string, unknown>>
 
 export interface LogLine {
   level: 'debug' | 'info' | 'warn' | 'error'
@@ -7,8 +7,8 @@ export interface LogLine {
   fields: LogFields
 }
 
-/** Keeps log lines in memory. */
-export class MemoryLogger implements Logger {
+/** A `Logger` that keeps its lines in memory. */
+export class MemoryLogger {
   readonly lines: LogLine[]
   readonly component: string
   readonly levels = { text: 'debug', change: () => {} }
@@ -18,7 +18,7 @@ export class MemoryLogger implements Logger {
     this.component = component
   }
 
-  child(component: string): Logger {
+  child(component: string): MemoryLogger {
     return new MemoryLogger(this.lines, component)
   }
 
