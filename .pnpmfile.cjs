@@ -9,5 +9,11 @@ module.exports = {
       manifest.name === 'ipfs-cluster-typescript'
         ? { ...manifest, devDependencies: { ...manifest.devDependencies, ...programs }, optionalDependencies }
         : manifest,
+    // The files of the `./harness` entries are for tests, and are not packed.
+    beforePacking(manifest) {
+      for (const path of Object.keys(manifest.exports ?? {}))
+        if (path.startsWith('./harness')) delete manifest.exports[path]
+      return manifest
+    },
   },
 }

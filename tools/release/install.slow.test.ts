@@ -25,6 +25,15 @@ it.each(['ctl', 'service'])('the package @cluster/%s contains its program', asyn
   expect(await run(join(folder, `package/bin/ipfs-cluster-${name}`), '--help')).toContain('COMMANDS:')
 })
 
+it('no package exports its harness', async () => {
+  const paths = async (name: string) => {
+    const { exports } = JSON.parse(await run('tar', '-xzOf', at('dist', fileOf(name)), 'package/package.json'))
+    return Object.keys(exports)
+  }
+  expect(await paths('@cluster/pinset')).toEqual(['.'])
+  expect(await paths('@cluster/ctl')).toEqual(['./plugin', './package.json'])
+})
+
 it('the release has every package, and every @cluster package that those depend on', async () => {
   const names = [programs, '@cluster/ctl', '@cluster/service', ...(await librariesOf(ROOT)).keys()]
   expect((await readdir(at('dist'))).sort()).toEqual(names.map(fileOf).sort())
