@@ -1,4 +1,4 @@
-packages: ["packages/*", "apps/*", "tests/*", "examples/*", "!examples/cluster-plugin-hello"]
+packages: ["packages/*", "apps/*", "tests/*", "tools", "examples/*", "!examples/cluster-plugin-hello"]
 # Don't lock the package manager's own version: pnpm 12 would request platform packages that were never published.
 pmOnFail: ignore
 # Check engines against the Node that the workspace installs, not the one on PATH.

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { isolatedNode } from '../../packages/testkit/src/go-cluster.ts'
-import { kuboProgram } from '../../packages/testkit/src/go-programs.ts'
+import { isolatedNode } from '@cluster/testkit/go-cluster'
+import { kuboProgram } from '@cluster/testkit/go-programs'
 import '../test/offline.cjs'
 
 /**

@@ -13,8 +13,8 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { needs } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { needs } from '../../packages/testkit/src/index.ts'
 
 const canMount = process.getuid?.() === 0 && spawnSync('unshare', ['--mount', 'setpriv', '--version']).status === 0
 

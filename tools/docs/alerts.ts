@@ -1,11 +1,6 @@
 /** Generates the Prometheus rules and the runbook from the table of conditions. */
 
-import {
-  CONDITION_NAMES,
-  CONDITIONS,
-  type ConditionName,
-  type ConditionRule,
-} from '../../packages/interface/src/health/index.ts'
+import { CONDITION_NAMES, CONDITIONS, type ConditionName, type ConditionRule } from '@cluster/interface/health'
 
 interface Alert extends Pick<ConditionRule, 'meaning' | 'fix' | 'delayMinutes'> {
   readonly name: string

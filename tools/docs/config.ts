@@ -1,7 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { type EditorSchema, editorSchema } from '../../apps/service/src/config/editor-schema.ts'
-import { variableOf } from '../../apps/service/src/config/environment.ts'
-import { initFile } from '../../apps/service/src/config/schema.ts'
+import { type EditorSchema, editorSchema, initFile, variableOf } from '@cluster/service/harness'
 
 /** The sections that come first in their group, and so describe the keys that the group shares. */
 const MOST_USED = new Set(['restapi', 'ipfshttp', 'raft'])

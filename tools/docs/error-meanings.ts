@@ -1,4 +1,4 @@
-import type { ErrorCode } from '../../packages/interface/src/errors.ts'
+import type { ErrorCode } from '@cluster/interface'
 
 /**
  * The meaning of each error code, for docs/reference/errors.md. The runtime messages cannot be used there, because they

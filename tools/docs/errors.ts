@@ -1,6 +1,6 @@
-import { EXIT_CODES } from '../../apps/service/src/exit-codes.ts'
-import { ERRORS, type ErrorCode } from '../../packages/interface/src/errors.ts'
-import { STATUS } from '../../packages/rest-api/src/http/error-status.ts'
+import { ERRORS, type ErrorCode } from '@cluster/interface'
+import { STATUS } from '@cluster/rest-api/harness'
+import { EXIT_CODES } from '@cluster/service/harness'
 import { MEANINGS } from './error-meanings.ts'
 
 /** Generates `docs/reference/errors.md` from the error table. */

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { VARIABLES } from '@cluster/service/harness'
 import { describe, expect, it } from 'vitest'
-import { VARIABLES } from '../../apps/service/src/config/environment.ts'
 import { exportsOf, sourceOf } from '../exports/exports.ts'
 import { REPOSITORY_FILES } from '../repository.ts'
 
@@ -74,7 +74,9 @@ function unknownExports(file: string, page: string): string[] {
   })
   const listed = [...page.matchAll(TABLE_OF_EXPORTS)].flatMap(([, rows = '']) => {
     const { name, exports } = JSON.parse(read(join(file, '../package.json')))
-    const known = Object.keys(exports).map((path) => exportsOf(sourceOf(ROOT, name + path.slice(1))))
+    const known = Object.keys(exports)
+      .filter((path) => !path.startsWith('./harness'))
+      .map((path) => exportsOf(sourceOf(ROOT, name + path.slice(1))))
     const cells = rows.match(/^\|[^|]*/gm)?.join() ?? ''
     return (cells.match(/(?<=[ ,]`(?:new )?)\w+(?=[(<]|`(?! of))/g) ?? []).filter(
       (word) => !known.some((names) => names.has(word)),

@@ -1,4 +1,4 @@
-import { editorSchema } from '../../apps/service/src/config/editor-schema.ts'
+import { editorSchema } from '@cluster/service/harness'
 import { alertRules, runbookPage } from './alerts.ts'
 import { cliPage } from './cli-page.ts'
 import { configPage } from './config.ts'

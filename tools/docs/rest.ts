@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import { ADD_OPTIONS, PIN_OPTIONS, SELECTION } from '../../packages/interface/src/api/parameters.ts'
-import { openApiDocument } from '../../packages/rest-api/src/contract/openapi.ts'
+import { ADD_OPTIONS, PIN_OPTIONS, SELECTION } from '@cluster/interface/api'
+import { openApiDocument } from '@cluster/rest-api/harness'
 
 /** The subset of OpenAPI that is needed to generate the REST reference page. */
 interface Schema {

@@ -2,8 +2,8 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { VARIABLES } from '../../apps/service/src/config/environment.ts'
-import { openApiDocument } from '../../packages/rest-api/src/contract/openapi.ts'
+import { VARIABLES } from '@cluster/service/harness'
+import { openApiDocument } from '@cluster/rest-api/harness'
 
 interface Document {
   readonly paths: Record<string, Record<string, { readonly parameters?: readonly { readonly name: string }[] }>>

@@ -1,7 +1,7 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import { NO_ROUTERS } from '../../packages/testkit/src/offline.ts'
+import { NO_ROUTERS } from '@cluster/testkit'
 import { planPeers, takenPort } from './plan.ts'
 
 /** What tests need to run `pnpm start` beside other tests, and beside the user's own cluster. */

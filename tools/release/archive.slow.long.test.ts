@@ -5,8 +5,8 @@ import { chown, copyFile, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { createInterface } from 'node:readline'
+import { needs } from '@cluster/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { needs } from '../../packages/testkit/src/index.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const OTHER_FILES = [

@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process'
+import { EXIT as CTL_EXIT } from '@cluster/ctl/harness'
+import { EXIT as SERVICE_EXIT } from '@cluster/service/harness'
+import { needs } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { EXIT as CTL_EXIT } from '../../apps/ctl/src/client-error.ts'
-import { EXIT as SERVICE_EXIT } from '../../apps/service/src/exit-codes.ts'
-import { needs } from '../../packages/testkit/src/index.ts'
 import { MAN_FACTS } from './man-facts.ts'
 import { manPage } from './man-page.ts'
 

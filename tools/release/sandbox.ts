@@ -4,8 +4,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { NO_ROUTERS } from '@cluster/testkit'
 import { afterAll, expect, onTestFinished } from 'vitest'
-import { NO_ROUTERS } from '../../packages/testkit/src/offline.ts'
 
 export const ROOT = join(import.meta.dirname, '../..')
 export const LOOPBACK = '/ip4/127.0.0.1/tcp/0'

@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { needs } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
-import { needs } from '../../packages/testkit/src/index.ts'
 
 const UNIT = join(import.meta.dirname, 'ipfs-cluster.service')
 const analyze = (...args: string[]) => spawnSync('systemd-analyze', args, { encoding: 'utf8' })

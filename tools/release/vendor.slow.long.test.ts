@@ -4,8 +4,8 @@ import { cp, mkdir, readdir, readFile, realpath, rename, rm, writeFile } from 'n
 import { createServer } from 'node:http'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { FakeKubo, freePort } from '@cluster/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { FakeKubo, freePort } from '../../packages/testkit/src/index.ts'
 import { librariesOf, manifestOf, PNPM } from './packages.ts'
 import { LOOPBACK, ROOT, sandbox } from './sandbox.ts'
 
@@ -201,7 +201,7 @@ describe('with everything that the READMEs install', () => {
   })
 
   it('the types of all exports check without skipLibCheck', async () => {
-    const manifests = await Promise.all([...libraries.values()].map(manifestOf))
+    const manifests = await Promise.all([...libraries.keys()].map((name) => manifestOf(join(modules, name))))
     const imports = manifests
       .flatMap(({ name, exports = {} }) => Object.keys(exports).map((path) => join(name, path)))
       .filter((name) => !name.endsWith('/testing'))

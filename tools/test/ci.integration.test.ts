@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { needs } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
-import { needs } from '../../packages/testkit/src/index.ts'
 import { ROOT } from './commands.ts'
 
 /** Returns the path of a program, or an empty string. */

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
+import { isolatedNode } from '@cluster/testkit/go-cluster'
+import { goPeerProgram, kuboProgram } from '@cluster/testkit/go-programs'
 import { ForksPoolWorker, type PoolOptions } from 'vitest/node'
-import { isolatedNode } from '../../packages/testkit/src/go-cluster.ts'
-import { goPeerProgram, kuboProgram } from '../../packages/testkit/src/go-programs.ts'
 
 /** The options of a project whose files may start Go's service. Each file then runs in its own network namespace. */
 export function isolatedPool(): Record<string, unknown> {

@@ -1,7 +1,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { goPeerProgram, kuboProgram } from '../../packages/testkit/src/go-programs.ts'
+import { goPeerProgram, kuboProgram } from '@cluster/testkit/go-programs'
 import { COMMANDS, isSeeded, listFiles, ROOT, shardOf, type TestFile } from './commands.ts'
 import { runTests } from './run-tests.ts'
 import { seedOf } from './seed.ts'

@@ -1,8 +1,8 @@
+import { listingOf } from '@cluster/exporter'
 import { createImporter } from '@cluster/importer'
 import type { AddSource, CidText } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { expect, it } from 'vitest'
-import { listingOf } from '../../../packages/exporter/src/index.ts'
 import { openFolder } from '../src/add/edit.ts'
 
 const blocks = new Map<CidText, Uint8Array>()

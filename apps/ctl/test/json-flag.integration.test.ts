@@ -1,7 +1,7 @@
 import { Flags, runCommand } from '@cluster/cli'
+import { OVERVIEW } from '@cluster/rest-api/harness'
 import { FAKE_PEER_ID } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { OVERVIEW } from '../../../packages/rest-api/test/busy-cluster.ts'
 import { BaseCommand } from '../src/plugin.ts'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'

@@ -1,3 +1,4 @@
+import { runProgram, startCluster } from '@cluster/ctl/harness'
 import { verdictOf } from '@cluster/dashboard/health'
 import { ClusterError, type PeerStatus, pinOf } from '@cluster/interface'
 import { CONDITION_NAMES, CONDITIONS, type ConditionName, type PeerHealthFacts } from '@cluster/interface/health'
@@ -8,8 +9,6 @@ import { StoppedBackups } from '../../../packages/core/src/status/stopped-backup
 import { PEERS, World } from '../../../packages/core/test/support/world.ts'
 import { cidOf } from '../../../packages/replica/test/support/cids.ts'
 import { conditionsOf } from '../../../packages/webhooks/src/conditions.ts'
-import { runProgram } from '../../ctl/test/run-program.ts'
-import { startCluster } from '../../ctl/test/server.ts'
 import { findingLine } from '../src/doctor/finding.ts'
 import { checkRunningPeer } from '../src/doctor/running-peer.ts'
 import { registerConditionGauge } from '../src/metrics/condition-gauge.ts'

@@ -1,15 +1,14 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { contactTarget, expectMembership } from '@cluster/consensus-raft/harness'
 import { createRemotePeers, peerHandlers } from '@cluster/core'
 import { defaultPubSubConfig } from '@cluster/host'
 import { ClusterError, type PeerId, type PeerInfo } from '@cluster/interface'
 import { RAFT_PROTOCOL } from '@cluster/raft'
 import { CLUSTER_RPC_PROTOCOL, clusterMethods, RpcServer } from '@cluster/rpc'
 import { systemClock as clock } from '@cluster/runtime'
-import { eventually, MemoryLogger, SeededRandom, VirtualClock } from '@cluster/testkit'
+import { eventually, fakePeer, MemoryLogger, SeededRandom, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
-import { contactTarget, expectMembership } from '../../../packages/consensus-raft/src/start/join.ts'
-import { infoOf } from '../../../packages/consensus-raft/test/start/peer-info.ts'
 import { generateIdentity } from '../src/identity.ts'
 import { createNetwork, type Network } from '../src/peer/network.ts'
 import { temporaryFolder } from './folder.ts'
@@ -49,7 +48,7 @@ async function serveId({ network, id }: { network: Network; id: PeerId }): Promi
     libp2p: network.host,
     protocol: CLUSTER_RPC_PROTOCOL,
     methods: { 'Cluster.ID': clusterMethods['Cluster.ID'] },
-    handlers: { 'Cluster.ID': async () => infoOf(id) },
+    handlers: { 'Cluster.ID': async () => fakePeer(id, '') },
     isTrusted: () => true,
     clock,
     logger,
@@ -163,7 +162,7 @@ it('an admitted peer can be stopped while it checks whether it is still listed',
   const target = {
     peer: id,
     address: `/ip4/127.0.0.1/tcp/1/p2p/${id}`,
-    info: infoOf(id),
+    info: fakePeer(id, ''),
     clusterId: undefined,
     cluster: new Set([id]),
   }

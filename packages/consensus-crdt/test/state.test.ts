@@ -2,11 +2,11 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type DagNode, decodeNode, type Write } from '@cluster/crdt'
+import { golden } from '@cluster/crdt/harness'
 import { type Pin, pinOf } from '@cluster/interface'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import * as fc from 'fast-check'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import golden from '../../crdt/test/golden/crdt.json' with { type: 'json' }
 import { CrdtFolder, CrdtState, importState } from '../src/index.ts'
 import { writeOf } from '../src/records.ts'
 

@@ -9,4 +9,3 @@ export {
 export { contactTarget, expectMembership } from '../src/start/join.ts'
 export { cidOf, PEERS, pinEntry, unpinEntry } from './commands.ts'
 export { Group } from './session/group.ts'
-export { infoOf } from './start/peer-info.ts'

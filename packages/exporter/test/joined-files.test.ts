@@ -1,10 +1,10 @@
 import { createImporter, joinFiles } from '@cluster/importer'
+import { file, upload } from '@cluster/importer/harness'
 import type { DagLink } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import * as fc from 'fast-check'
 import * as raw from 'multiformats/codecs/raw'
 import { expect, it } from 'vitest'
-import { file, upload } from '../../importer/test/uploads.ts'
 import { Store } from './store.ts'
 
 /** With chunks this small, 700 bytes make a tree of three levels. */

@@ -1,9 +1,9 @@
+import { malform } from '@cluster/exporter/harness'
 import { importZeros } from '@cluster/importer/harness'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { expect, it } from 'vitest'
-import { malform } from '../../exporter/test/malformed.ts'
 import type { ResponseRecord } from '../src/index.ts'
 import { startGateway } from './support.ts'
 

@@ -1,4 +1,4 @@
-/** What the tests of other packages take from this one. It is neither built nor published. */
+/** What other packages' tests and the docs' generators take from this package. It is neither built nor published. */
 export { UPLOAD_TYPE } from '../src/contract/content-types.ts'
 export { openApiDocument } from '../src/contract/openapi.ts'
 export { encodeParts } from '../src/contract/upload-frames.ts'

@@ -5,5 +5,5 @@ import { plant } from '../../../packages/core/test/sim/mutants.ts'
 import { MONTH_MUTANTS } from './mutants.ts'
 
 plant(process.env.SOAK_MUTANT ?? '', MONTH_MUTANTS)
-const { main } = await import('../../../apps/ctl/src/main.ts')
+const { main } = await import('@cluster/ctl/harness/main')
 process.exitCode = await main(process.argv.slice(2))

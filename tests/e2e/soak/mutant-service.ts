@@ -5,5 +5,5 @@ import { MUTANTS, plant } from '../../../packages/core/test/sim/mutants.ts'
 import { MONTH_MUTANTS } from '../month/mutants.ts'
 
 plant(process.env.SOAK_MUTANT ?? '', { ...MUTANTS, ...MONTH_MUTANTS })
-const { main } = await import('../../../apps/service/src/main.ts')
+const { main } = await import('@cluster/service/harness/main')
 process.exit(await main(process.argv.slice(2)))

@@ -3,8 +3,8 @@ import { mkdtemp, readFile, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { environmentOf, Program, reservePortOffset } from '@cluster/tools/harness'
 import { expect, onTestFinished } from 'vitest'
-import { environmentOf, Program, reservePortOffset } from '../../../tools/local-cluster/testing.ts'
 import { blocksIn } from './terminal.ts'
 
 /** The commands of the top-level README, for the tests that run them. */

@@ -3,13 +3,13 @@
 import { closeSync, existsSync, openSync, readSync, writeSync } from 'node:fs'
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
+import { cidOfKey, isDataOf, linksOf } from '@cluster/connector-kit'
+import { type Extent, listRecords } from '@cluster/ipfs-connector/harness'
 import { eventually, type Kubo, type SeededRandom } from '@cluster/testkit'
 import { base32upper } from 'multiformats/bases/base32'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import * as Digest from 'multiformats/hashes/digest'
-import { cidOfKey, isDataOf, linksOf } from '../../../packages/connector-kit/src/index.ts'
-import { type Extent, listRecords } from '../../../packages/ipfs-connector/src/embedded/store/pack-format.ts'
 import type { Peer } from './peer.ts'
 
 /** Blocks by their `rawCid`. */

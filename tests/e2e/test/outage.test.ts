@@ -1,5 +1,5 @@
+import { loadCommands } from '@cluster/ctl/harness'
 import { expect, it } from 'vitest'
-import { loadCommands } from '../../../apps/ctl/src/commands/index.ts'
 import { TABLE } from '../src/outage/table.ts'
 
 it('every command of ctl has a row in the table of outages', async () => {

@@ -1,7 +1,6 @@
 import { type Pin, pinOf } from '@cluster/interface'
+import { fromHex, pinFromJson, toHex, vectors } from '@cluster/pinset/harness'
 import { describe, expect, test } from 'vitest'
-import { pinFromJson } from '../../../pinset/src/read-pin-json.ts'
-import { fromHex, toHex, vectors } from '../../../pinset/test/golden-vectors.ts'
 import { decodeLogOp, encodeLogOp } from '../../src/log/log-op.ts'
 import { traceOf } from '../../src/log/trace-context.ts'
 

@@ -1,11 +1,11 @@
 import { type CidText, isClusterError, type Pin, pinOf, type StateChange, type StateReader } from '@cluster/interface'
 import type { StateStores } from '@cluster/pinset'
 import { stateHash } from '@cluster/pinset'
+import { asStored } from '@cluster/pinset/harness'
 import { MemoryLogger, SeededRandom, VirtualClock } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { asStored } from '../../../pinset/src/pin-record.ts'
 import { PinState } from '../../src/log/pin-state.ts'
 import { cidOf, command, pinEntry, unpinEntry } from '../commands.ts'
 

@@ -1,8 +1,8 @@
 import { isClusterError, pinOf, storedPinJson } from '@cluster/interface'
 import { decodePinRecord, encodePinRecord } from '@cluster/pinset'
+import { fromHex, toHex, vectors } from '@cluster/pinset/harness'
 import { SeededRandom } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
-import { fromHex, toHex, vectors } from '../../../pinset/test/golden-vectors.ts'
 import { decodeSnapshot, encodeSnapshot, teeToSnapshot } from '../../src/log/snapshot-format.ts'
 import { cidOf } from '../commands.ts'
 

@@ -1,5 +1,5 @@
+import { type RunResult, runProgram } from '@cluster/ctl/harness'
 import { expect } from 'vitest'
-import { type RunResult, runProgram } from '../../../../apps/ctl/test/run-program.ts'
 import { ADMIN } from '../accounts.ts'
 import type { Member } from './peers.ts'
 
