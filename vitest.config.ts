@@ -63,7 +63,7 @@ const withGo = { hookTimeout: 600_000, ...isolatedPool() }
 
 export default defineConfig({
   test: {
-    globalSetup: ['tools/test/seed.ts', 'tools/test/reaper.ts'],
+    globalSetup: ['tools/test/environment.ts', 'tools/test/seed.ts', 'tools/test/reaper.ts'],
     sequence: { sequencer: LongestFirst },
     projects: [
       project('unit', unit),

@@ -29,7 +29,7 @@ export async function reservePortOffset(): Promise<number> {
 
 /** The environment of a new user with this home directory, whose peers contact no other machine. */
 export const environmentOf = (home: string): NodeJS.ProcessEnv => ({
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(CLUSTER|IPFS|XDG)_|_proxy$/i.test(name))),
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('XDG_'))),
   ...NO_ROUTERS,
   CLUSTER_MDNSINTERVAL: '0s',
   HOME: home,

@@ -22,7 +22,10 @@ async function build(name: string, module: string, main: string): Promise<string
   // Build under a temporary name, because several processes may build concurrently.
   const unfinished = `${program}.${process.pid}`
   const args = ['build', '-trimpath', '-ldflags=-s -w', '-o', unfinished, main]
-  await promisify(execFile)('go', args, { cwd: module, timeout: BUILD_TIMEOUT_MS })
+  // The tests' setup removes the caller's proxy variables, and keeps them only under npm's names.
+  const { npm_config_https_proxy: HTTPS_PROXY, npm_config_noproxy: NO_PROXY } = process.env
+  const env = { HTTPS_PROXY, NO_PROXY, ...process.env }
+  await promisify(execFile)('go', args, { cwd: module, env, timeout: BUILD_TIMEOUT_MS })
   await rename(unfinished, program)
   return program
 }

@@ -36,7 +36,7 @@ describe('in a fresh clone', skipFor(await labObstacle()), () => {
   const env: NodeJS.ProcessEnv = {
     ...Object.fromEntries(
       Object.keys(process.env)
-        .filter((name) => /^(npm_(?!config_registry)|pnpm_|NODE_PATH$)/.test(name))
+        .filter((name) => /^(p?npm_(?!config_(registry|\w*proxy)$)|NODE_PATH$)/.test(name))
         .map((name) => [name, undefined]),
     ),
     PATH: (process.env.PATH ?? '')
