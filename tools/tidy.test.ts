@@ -4,36 +4,13 @@ import { describe, expect, it } from 'vitest'
 import { brokenReferences } from './references.ts'
 import { REPOSITORY_FILES } from './repository.ts'
 
-/** Repository conventions that the compiler cannot check. Each failure names the file and what to do instead. */
+/** Conventions that neither the compiler nor the linter can check. Each failure names the file and what to do instead. */
 
 const ROOT = join(import.meta.dirname, '..')
-
-/** Platform adapters: the only source files that may use the system clock, randomness and timers directly. */
-const ADAPTERS = [
-  /^apps\//,
-  /^packages\/(testkit|testkit-base|runtime)\//,
-  /^packages\/dashboard\/src\/(page\/|format\.ts$)/,
-  /^packages\/core\/src\/node\/start-peer\.ts$/,
-  /^packages\/host\/src\/(mdns|address-changes|yamux\/pace)\.ts$/,
-  /^packages\/importer\/src\/disk\//,
-  /^packages\/peerstore\/src\/(dial-error|connections)\.ts$/,
-  /^packages\/(ipfs|kubo)-connector\/src\//,
-  /^packages\/rest-api\/src\/(client|http|add|libp2p)\//,
-  /^packages\/raft\/src\/transport\/libp2p/,
-  /^packages\/rpc\/src\//,
-  /^packages\/[^/]+\/src\/testing\//,
-]
-const AMBIENT: readonly [RegExp, string][] = [
-  [/\bDate\.now\(|new Date\(\)/, 'use the Clock port'],
-  [/\bMath\.random\(/, 'use the Random port'],
-  [/\bset(Timeout|Interval)\(/, 'use schedule() of the Clock port'],
-  [/\bconsole\./, 'use the Logger port'],
-]
 
 const sources = REPOSITORY_FILES.filter((file) => /^(packages|apps)\/[^/]+\/src\/.*\.tsx?$/.test(file))
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8')
 const code = (file: string): string => read(file).replace(/\/\*[\s\S]*?\*\/|(^|\s)\/\/.*$/gm, '')
-const folderOf = (file: string): string => file.split('/').slice(0, 2).join('/')
 const importsOf = (file: string): string[] =>
   [...code(file).matchAll(/(?:from|import)\s*\(?\s*'([^']+)'/g)].map((match) => match[1] ?? '')
 
@@ -66,42 +43,6 @@ const tricksIn = (file: string, text: string): string[] =>
   TRICKS.filter(([pattern, , except]) => pattern.test(text) && !except?.includes(file)).map(
     ([pattern, instead]) => `${file}: ${pattern}: ${instead}`,
   )
-
-/** Ways to open an HTTP or TLS connection that would ignore the proxy variables or the system's authorities. */
-const OWN_REQUESTS = [
-  /(?<![\w.#]|async )fetch\((?!\)|\w+: )|\b(globalThis|window)\.fetch\b|\bnew (WebSocket|EventSource)\(/,
-  /import (?!type )\{[^}]*(?<!type )\b(request|get|Agent|globalAgent|connect|TLSSocket)\b[^}]*\} from '(node:)?(https?|http2|tls)'/,
-  /import (?!type )(\w+|\* as \w+)(, \{[^}]*\})? from '(node:)?(https?|http2|tls)'/,
-  /(import|require|getBuiltinModule)\('(node:)?(https?|http2|tls)'\)/,
-  /'(undici|axios|got|ky|node-fetch|kubo-rpc-client)'/,
-]
-const makesOwnRequests = (text: string): boolean => OWN_REQUESTS.some((pattern) => pattern.test(text))
-/** Files that may. */
-const REQUESTING = [
-  /^packages\/runtime\/src\/http\//,
-  /^packages\/testkit\//,
-  // These run in a browser.
-  /^packages\/dashboard\/src\/page\/|^packages\/rest-api\/src\/client\/fetch-transport\.ts$/,
-  // Speaks HTTP over a libp2p stream.
-  /^packages\/rest-api\/src\/client\/libp2p-request\.ts$/,
-  // Connects two peers over TLS, and speaks no HTTP.
-  /^packages\/host\/src\/carrier\/tls\.ts$/,
-]
-
-/** Returns the workspace packages that each package may import, parsed from the table in docs/internals/architecture.md. */
-function allowedImports(): ReadonlyMap<string, readonly string[]> {
-  const [, section = ''] = read('docs/internals/architecture.md').split('## Which package may import which')
-  const namesIn = (text: string) => [...text.matchAll(/`([\w/-]+)`/g)].map(([, name = '']) => name)
-  const rows = [...section.matchAll(/^\| (`.*?) \| (.*?) \|$/gm)]
-  return new Map(
-    rows.flatMap(([, importers = '', imported = '']) =>
-      namesIn(importers).map((name): [string, string[]] => [
-        name.startsWith('apps/') ? name : `packages/${name}`,
-        namesIn(imported.split(';')[0] ?? ''),
-      ]),
-    ),
-  )
-}
 
 /** The files that a file imports by relative path, including type-only and dynamic imports. */
 const localImportsOf = (file: string): string[] =>
@@ -177,30 +118,21 @@ describe('the directories of core', () => {
 })
 
 describe('imports', () => {
-  it('form no cycle, not even of types', () => {
-    const files = REPOSITORY_FILES.filter((file) => /\.tsx?$/.test(file))
-    expect(cyclesIn(new Map(files.map((file) => [file, localImportsOf(file)])))).toEqual([])
-    const packages = [...allowedImports()].map(([from, to]) => [from, to.map((name) => `packages/${name}`)] as const)
-    expect(cyclesIn(new Map(packages))).toEqual([])
+  it('between packages form no cycle, not even through devDependencies', () => {
+    const manifests = REPOSITORY_FILES.filter((file) =>
+      /^((packages|apps|tests)\/[^/]+|tools)\/package\.json$/.test(file),
+    )
+    const graph = manifests.map((file): [string, string[]] => {
+      const { name, dependencies, devDependencies } = JSON.parse(read(file))
+      return [name, Object.keys({ ...dependencies, ...devDependencies })]
+    })
+    expect(cyclesIn(new Map(graph))).toEqual([])
   })
 
   it('would be reported if they formed a cycle', () => {
     expect(cyclesIn(new Map(Object.entries({ a: ['b', 'c'], b: ['c'], c: ['d'], d: ['b'] })))).toEqual([
       'b -> c -> d -> b',
     ])
-  })
-
-  it('follow the dependency table in docs/internals/architecture.md', () => {
-    const mayImport = allowedImports()
-    const wrong = sources.flatMap((file) =>
-      importsOf(file)
-        .filter((name) => name.startsWith('@cluster/'))
-        .map((name) => name.split('/')[1] ?? '')
-        .filter((name) => !mayImport.get(folderOf(file))?.includes(name))
-        .filter((name) => !(name === 'testkit' && /\/testing\//.test(file)))
-        .map((name) => `${file} imports @cluster/${name}`),
-    )
-    expect(wrong).toEqual([])
   })
 
   it('in rest-api follow the layer order in its README, so that clients load no server code', () => {
@@ -214,23 +146,16 @@ describe('imports', () => {
     )
     expect(wrong).toEqual([])
   })
-
-  it('never use a relative path into another package', () => {
-    const wrong = sources.filter((file) => importsOf(file).some((name) => /^(\.\.\/)+(packages|apps)\//.test(name)))
-    expect(wrong).toEqual([])
-  })
 })
 
 describe('sources', () => {
-  it('use ports for the clock, randomness, timers and output', () => {
-    const wrong = sources
-      .filter((file) => !ADAPTERS.some((adapter) => adapter.test(file)))
-      .flatMap((file) =>
-        AMBIENT.filter(([pattern]) => pattern.test(code(file))).map(
-          ([pattern, instead]) => `${file}: ${pattern}: ${instead}`,
-        ),
-      )
-    expect(wrong).toEqual([])
+  // The linter forbids the other ways to read the time or to set a timer.
+  it('get the date and timers from the Clock port', () => {
+    const libraries = sources.filter(
+      (file) => !/^apps\/|^packages\/(testkit|runtime)|\/src\/(testing|page)\//.test(file),
+    )
+    const AMBIENT = /new Date\(\)|\bset(Timeout|Interval)\b[^}]*\} from 'node:timers/
+    expect(libraries.filter((file) => AMBIENT.test(code(file)))).toEqual([])
   })
 
   it('change no V8 flags at run time, and use no internals of Node or libraries', () => {
@@ -256,20 +181,13 @@ describe('sources', () => {
     expect(users.filter((file) => FAULTY.test(code(file)))).toEqual([])
   })
 
+  // The linter forbids the global `fetch`, and imports of Node's HTTP clients.
   it('make HTTP requests only with @cluster/runtime/http, which knows the proxies and authorities', () => {
-    const others = sources.filter((file) => !REQUESTING.some((allowed) => allowed.test(file)))
-    expect(others.filter((file) => makesOwnRequests(code(file)))).toEqual([])
-  })
-
-  it.each([
-    'await fetch(url)',
-    "import { type Server, request as send } from 'node:http'",
-    "import https from 'node:https'",
-    "import { connect } from 'node:tls'",
-    "process.getBuiltinModule('node:https')",
-    "import { request } from 'undici'",
-  ])('would be reported for %s', (text) => {
-    expect(makesOwnRequests(text)).toBe(true)
+    const INDIRECT = /\b(globalThis|window)\.fetch\b|(require|getBuiltinModule)\('(node:)?(https?|http2|tls)'\)/
+    expect(sources.filter((file) => INDIRECT.test(code(file)))).toEqual([
+      'packages/runtime/src/http/authorities.ts',
+      'packages/runtime/src/http/client.ts',
+    ])
   })
 
   it('are exempt from the Reflect rule only while they still use Reflect', () => {

@@ -16,7 +16,7 @@ const isBackup = process.argv[1]?.endsWith('ipfs-cluster-ctl.cjs') && process.ex
 // So has ctl's backup, because its launcher adds V8 flags, and V8 rejects a cache that was written with other flags.
 // Caches are also per CPU architecture, because V8 would wrongly accept one from another architecture.
 const cacheFile = join(__dirname, `${isDaemon ? 'daemon' : isBackup ? 'backup' : 'program'}.${process.arch}.cache`)
-// biome-ignore lint/suspicious/noUndeclaredEnvVars: only set by the build for its warm-up run
+// Only the build sets this, for its warm-up run.
 const isWarmUp = process.env.WRITE_CODE_CACHE === '1'
 
 const requireHere = createRequire(file)

@@ -8,6 +8,7 @@ import {
   pinOf,
   type ReplicaSource,
 } from '@cluster/interface'
+// biome-ignore lint/correctness/noUndeclaredDependencies: the project that runs the suite supplies Vitest
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { node, rawBlock, releasing, stream, tree } from './content.ts'
 

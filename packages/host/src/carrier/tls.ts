@@ -3,6 +3,7 @@
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { Socket } from 'node:net'
+// biome-ignore lint/style/noRestrictedImports: connects two peers, and speaks no HTTP
 import { connect, createServer, type TLSSocket } from 'node:tls'
 import { unlessAborted } from '@cluster/runtime'
 import type { MultiaddrConnection } from '@libp2p/interface'

@@ -1,3 +1,4 @@
+// biome-ignore lint/correctness/noUndeclaredDependencies: the project that runs the suite supplies Vitest
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { Entry, HardState, SnapshotMeta } from '../core/types.ts'
 import type { RaftStorage, StorageWrite } from '../ports.ts'

@@ -1,3 +1,4 @@
+// biome-ignore lint/correctness/noUndeclaredDependencies: the project that runs the suite supplies Vitest
 import { vi } from 'vitest'
 import type { Entry, NodeId, Request, Response } from '../core/types.ts'
 import type { IncomingSnapshot, RaftTransport, SnapshotSource } from '../ports.ts'

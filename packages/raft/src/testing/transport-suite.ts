@@ -1,4 +1,5 @@
 import { yieldToEventLoop } from '@cluster/runtime'
+// biome-ignore lint/correctness/noUndeclaredDependencies: the project that runs the suite supplies Vitest
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { Entry, NodeId, Request } from '../core/types.ts'
 import type { RaftTransport } from '../ports.ts'

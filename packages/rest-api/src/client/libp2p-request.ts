@@ -1,3 +1,4 @@
+// biome-ignore lint/style/noRestrictedImports: speaks HTTP over a libp2p stream
 import { type ClientRequest, request } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { HttpRequest } from '@cluster/runtime/http'

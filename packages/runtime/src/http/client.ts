@@ -1,4 +1,5 @@
 import { once } from 'node:events'
+// biome-ignore lint/style/noRestrictedImports: implements @cluster/runtime/http
 import { Agent, type AgentOptions, type ClientRequest, type OutgoingHttpHeaders, request } from 'node:http'
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net'
 import { addAbortSignal } from 'node:stream'

@@ -1,3 +1,4 @@
+// biome-ignore lint/style/noRestrictedImports: implements @cluster/runtime/http
 import http from 'node:http'
 import { trustSystemAuthorities } from './authorities.ts'
 import { exemptionsIn, isSocks, proxyIn, secretUrlOf } from './proxy-variables.ts'

@@ -1,4 +1,5 @@
 import { once } from 'node:events'
+// biome-ignore lint/style/noRestrictedImports: implements @cluster/runtime/http
 import { request } from 'node:http'
 import type { Socket } from 'node:net'
 import { errorText } from '@cluster/interface'
