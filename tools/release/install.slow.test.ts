@@ -30,7 +30,7 @@ it('no package exports its harness', async () => {
     const { exports } = JSON.parse(await run('tar', '-xzOf', at('dist', fileOf(name)), 'package/package.json'))
     return Object.keys(exports)
   }
-  expect(await paths('@cluster/pinset')).toEqual(['.'])
+  expect(await paths('@cluster/pinset')).toEqual(['.', './import-plan'])
   expect(await paths('@cluster/ctl')).toEqual(['./plugin', './package.json'])
 })
 

@@ -1,6 +1,6 @@
 import type { CidText } from '@cluster/interface'
+import type { Progress } from '@cluster/pinset/import-plan'
 import { affectsAllPins, RestError } from '@cluster/rest-api/client'
-import type { Progress } from './progress.ts'
 
 /** Maximum number of pins that are imported at a time. Those that are ready to be written form one bulk request. */
 export const CONCURRENCY = 64

@@ -1,5 +1,6 @@
 import type { CidText, PeerId, Pin } from '@cluster/interface'
-import { exportedPins, jsonObjects, type Read } from './exported-pins.ts'
+import type { Read } from '@cluster/pinset/import-plan'
+import { exportedPins, jsonObjects } from './exported-pins.ts'
 import { fieldsOf, HttpStatusError, type RemoteSource } from './remote-source.ts'
 
 /** Yields the pinset of a cluster, regardless of its implementation or consensus. */

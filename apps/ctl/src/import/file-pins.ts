@@ -1,14 +1,14 @@
 import { createReadStream } from 'node:fs'
 import { errorText, type Pin, Utf8Stream } from '@cluster/interface'
+import type { Read, ReadPin } from '@cluster/pinset/import-plan'
+import { THE_SOURCE } from '@cluster/pinset/import-plan'
 import { ClientError } from '../client-error.ts'
 import { listInput } from '../standard-input.ts'
 import { mentionsCid } from './cid-search.ts'
-import type { Read, ReadPin } from './exported-pins.ts'
 import { jsonPins } from './json-pins.ts'
 import { withoutMark } from './kubo-pins.ts'
 import { type Layout, SAMPLE } from './layout.ts'
 import { listedCids } from './listed-cids.ts'
-import { THE_SOURCE } from './progress.ts'
 import { TruncationCheck } from './truncation-check.ts'
 
 /** A list can start with a bracket too, in a name such as `[draft] map`. */

@@ -1,6 +1,6 @@
 import { type CidText, type Pin, TrackerStatus } from '@cluster/interface'
+import type { Read } from '@cluster/pinset/import-plan'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
-import type { Read } from './exported-pins.ts'
 import type { PinSource } from './source.ts'
 
 /** Yields the pins of a source for an account, which neither sees the peers nor chooses among them. */

@@ -1,10 +1,17 @@
 import { type CidText, type Pin, PinType } from '@cluster/interface'
+import type { Read, ReadPin } from '@cluster/pinset/import-plan'
+import {
+  comparable,
+  digestOf,
+  mergedOptions,
+  newOptionsOf,
+  type Progress,
+  skipReason,
+  THE_SOURCE,
+  unsupportedReason,
+} from '@cluster/pinset/import-plan'
 import { inParallel } from '@cluster/runtime/parallel'
 import { CONCURRENCY, guarded } from './calls.ts'
-import type { Read, ReadPin } from './exported-pins.ts'
-import { mergedOptions, newOptionsOf } from './merge.ts'
-import { digestOf, type Progress, skipReason, THE_SOURCE, unsupportedReason } from './progress.ts'
-import { comparable } from './requested-pins.ts'
 import { Target, type TargetClient } from './target.ts'
 
 export interface ImportDeps {

@@ -1,9 +1,10 @@
 import { decodeText, errorText, isAccountLine, isObject, ObjectReader, type Pin, pinTypeOf } from '@cluster/interface'
+import type { Read } from '@cluster/pinset/import-plan'
+import { THE_SOURCE } from '@cluster/pinset/import-plan'
 import { isCidLike, mentionsCid } from './cid-search.ts'
-import { jsonObjects, type Read, textValues, toPin } from './exported-pins.ts'
+import { jsonObjects, textValues, toPin } from './exported-pins.ts'
 import type { Layout } from './layout.ts'
 import { isPaginationKey, Pagination } from './pagination.ts'
-import { THE_SOURCE } from './progress.ts'
 import { type Field, holdsCid, keyOf, passedOver, readPin, recordPins } from './record-pins.ts'
 
 type Fields = Readonly<Record<string, unknown>>

@@ -1,5 +1,6 @@
 import type { CidText, PeerId, Pin } from '@cluster/interface'
-import { jsonObjects, type Read, toPin } from './exported-pins.ts'
+import type { Read } from '@cluster/pinset/import-plan'
+import { jsonObjects, toPin } from './exported-pins.ts'
 import { fieldsOf, HttpStatusError, type RemoteSource } from './remote-source.ts'
 
 const MODES = ['recursive', 'direct']

@@ -1,8 +1,8 @@
 // biome-ignore-all lint/style/noRestrictedImports: reads printed pins
 
 import { type Pin, withRequesters } from '@cluster/interface'
+import type { Read } from '@cluster/pinset/import-plan'
 import { cidOf, isCidLike } from './cid-search.ts'
-import type { Read } from './exported-pins.ts'
 import type { Layout } from './layout.ts'
 import { holdsCid, KINDS, passedOver, readPin } from './record-pins.ts'
 

@@ -1,9 +1,9 @@
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import type { Pin } from '@cluster/interface'
+import type { Read } from '@cluster/pinset/import-plan'
 import { parse } from 'csv-parse'
 import { cidsIn, endsWithCid, mentionsCid } from './cid-search.ts'
-import type { Read } from './exported-pins.ts'
 import { type Layout, SAMPLE } from './layout.ts'
 import {
   cellPins,

@@ -1,4 +1,6 @@
 import type { CidText, Pin } from '@cluster/interface'
+import type { Progress } from '@cluster/pinset/import-plan'
+import { changesOf, type MirrorPlan, type MirrorSource, type PlannedPin, planMirror } from '@cluster/pinset/import-plan'
 import type { RestClient } from '@cluster/rest-api/client'
 import { inParallel } from '@cluster/runtime/parallel'
 import { ClientError } from '../client-error.ts'
@@ -7,8 +9,6 @@ import { NOT_RECORDED, REQUESTED, stillRequestedWarning, undoHint, unheldWarning
 import { uploadWithinRate } from '../rate-limit.ts'
 import { isUnknownRoute } from '../unknown-route.ts'
 import { CONCURRENCY, guarded } from './calls.ts'
-import { changesOf, type MirrorPlan, type MirrorSource, type PlannedPin, planMirror } from './mirror-plan.ts'
-import type { Progress } from './progress.ts'
 import { Target, type TargetClient } from './target.ts'
 
 const THE_CLUSTER = 'the cluster'

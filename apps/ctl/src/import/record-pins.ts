@@ -1,6 +1,7 @@
 import { contentPath, errorText, isObject, notUtf8, type Pin } from '@cluster/interface'
+import type { Read } from '@cluster/pinset/import-plan'
 import { cidOf, cidsIn, isCidLike } from './cid-search.ts'
-import { type Read, textValues, toPin } from './exported-pins.ts'
+import { textValues, toPin } from './exported-pins.ts'
 import type { Layout } from './layout.ts'
 
 /** A cell with the title of its column, or a value with its JSON key. */

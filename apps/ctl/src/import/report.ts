@@ -1,10 +1,10 @@
 import type { Pin } from '@cluster/interface'
 import { ROUTES } from '@cluster/interface/api'
+import type { Observer, Tally } from '@cluster/pinset/import-plan'
 import { pinText } from '../format/text.ts'
 import type { Output } from '../output.ts'
 import { StatusLine } from '../status-line.ts'
 import type { Layout } from './layout.ts'
-import type { Observer, Tally } from './progress.ts'
 
 const SHOW_EVERY_MS = 100
 /** In a JSON object that maps file names to CIDs, every name counts as a column. */

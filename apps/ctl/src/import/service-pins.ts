@@ -1,6 +1,7 @@
 import { type CidText, errorText, type Pin } from '@cluster/interface'
-import { type Read, textValues, toPin } from './exported-pins.ts'
-import { THE_SOURCE } from './progress.ts'
+import type { Read } from '@cluster/pinset/import-plan'
+import { THE_SOURCE } from '@cluster/pinset/import-plan'
+import { textValues, toPin } from './exported-pins.ts'
 import { fieldsOf, type RemoteSource } from './remote-source.ts'
 
 /** The largest page that the IPFS Pinning Services API allows. */

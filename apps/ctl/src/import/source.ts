@@ -1,6 +1,6 @@
 import { asAdopted, type CidText, type PeerId, type PeerInfo, type Pin, PinType } from '@cluster/interface'
+import type { Read } from '@cluster/pinset/import-plan'
 import { clusterHas, clusterPins, daemonsOf, isGoCluster } from './cluster-pins.ts'
-import type { Read } from './exported-pins.ts'
 import { filePins } from './file-pins.ts'
 import { kuboHas, kuboId, kuboPins } from './kubo-pins.ts'
 import { Layout } from './layout.ts'

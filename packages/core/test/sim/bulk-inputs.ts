@@ -1,7 +1,7 @@
 import type { CidText, Pin } from '@cluster/interface'
 import { pinsOfBackup } from '@cluster/pinset'
+import type { MirrorSource } from '@cluster/pinset/import-plan'
 import { withTrailer } from '@cluster/runtime/backup'
-import type { MirrorSource } from '../../../../apps/ctl/src/import/mirror-plan.ts'
 import type { World } from './world.ts'
 
 /** A complete backup, and the pins that it contains. */

@@ -1,6 +1,5 @@
 import { type BulkChange, type CidText, isClusterError, type Pin, pinOf, type RestoredPin } from '@cluster/interface'
-import { changesOf, planMirror } from '../../../../apps/ctl/src/import/mirror-plan.ts'
-import { Progress } from '../../../../apps/ctl/src/import/progress.ts'
+import { changesOf, Progress, planMirror } from '@cluster/pinset/import-plan'
 import { corrupted, foreignBackup, type Input, inputOf, serverOf, streamOf, uploadOf } from './bulk-inputs.ts'
 import { follow, request, type Work } from './command.ts'
 import type { Counter } from './counters.ts'

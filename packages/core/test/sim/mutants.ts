@@ -88,7 +88,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: SCRIPTED_SEED,
     edits: [
       {
-        file: '../../../apps/ctl/src/import/mirror-plan.ts',
+        file: '../../pinset/src/import-plan/mirror-plan.ts',
         right: 'source.has && (await contradiction(source.has, removals, listed))',
         wrong: 'undefined',
       },

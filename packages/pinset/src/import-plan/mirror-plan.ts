@@ -1,7 +1,7 @@
 import { type BulkChange, type CidText, type Pin, type PinOptions, PinType, pinOf } from '@cluster/interface'
-import type { Read, ReadPin } from './exported-pins.ts'
 import { mergedOptions, newOptionsOf, replacement, unabridged } from './merge.ts'
 import { digestOf, type Progress, skipReason, THE_SOURCE, unsupportedReason } from './progress.ts'
+import type { Read, ReadPin } from './read.ts'
 import { comparable } from './requested-pins.ts'
 
 /** Maximum concurrent lookups in the target cluster (`TARGET_LOOKUPS`) and in the source (`SOURCE_LOOKUPS`). */

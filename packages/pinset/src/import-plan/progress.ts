@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { nanosOf, type Pin, PinType } from '@cluster/interface'
-import type { ReadPin } from './exported-pins.ts'
 import { optionsOf } from './merge.ts'
+import type { ReadPin } from './read.ts'
 
 /** The location (`at`) reported for a failure that concerns the whole source rather than one item. */
 export const THE_SOURCE = 'the source'

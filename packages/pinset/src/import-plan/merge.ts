@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import {
+  escapeForTerminal,
   isUnsetTime,
   modeOfDepth,
   type Pin,
@@ -10,7 +11,6 @@ import {
   type UnixNanos,
   withoutSearchMark,
 } from '@cluster/interface'
-import { escapeForTerminal } from '../format/escape.ts'
 
 /** The pinset stores times in whole seconds. */
 const wholeSeconds = (time: UnixNanos): UnixNanos => time - (time % 1_000_000_000n)
