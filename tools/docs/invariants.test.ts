@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { MUTANTS } from '@cluster/core/harness/mutants'
 import { describe, expect, it } from 'vitest'
-import { MUTANTS } from '../../packages/core/test/sim/mutants.ts'
 import { REPOSITORY_FILES } from '../repository.ts'
 
 /** Checks the last column of docs/internals/README.md. `tidy.test.ts` checks the modules beside it. */

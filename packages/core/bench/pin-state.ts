@@ -8,12 +8,12 @@ import { createInterface } from 'node:readline'
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { type Pin, type PinCriteria, pinOf, storedPinJson } from '@cluster/interface'
+import { metaPut } from '@cluster/pinset/harness'
 import { type Entry, EntryType } from '@cluster/raft'
 import { checkRecords, MemoryLogger, systemClock } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
-import { metaPut } from '../../pinset/src/pin-level.ts'
-import { encodeLogOp, exportPins, importPins, levelStores, PinState } from '../src/index.ts'
+import { encodeLogOp, encodePinRecord, exportPins, importPins, levelStores, PinState } from '../src/index.ts'
 
 /**
  * Measures the speed and memory use of the pin state. Run it with `node --conditions=@cluster/source bench/pin-state.ts
@@ -143,7 +143,6 @@ try {
     )
   }
   // Measure a baseline for comparison: plain LevelDB writing the same records in the same order.
-  const { encodePinRecord } = await import('../../pinset/src/pin-record.ts')
   const { cidToBytes } = await import('@cluster/interface/forms')
   const rawStores = levelStores(join(root, 'raw'))
   await (await rawStores.open()).close()

@@ -8,8 +8,7 @@ import { PinState } from '@cluster/consensus-raft'
 import type { RequestQuery } from '@cluster/interface'
 import { levelStores } from '@cluster/pinset'
 import { silentLogger, systemClock } from '@cluster/runtime'
-import { checkRecords } from '@cluster/testkit'
-import { cidOf } from '../../replica/test/support/cids.ts'
+import { checkRecords, cidOf } from '@cluster/testkit'
 
 /**
  * Compares queries on a store with many pinned requests and on one with 10,000, each over 1,000 accounts. The queries

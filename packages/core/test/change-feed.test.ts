@@ -1,9 +1,8 @@
 import { pinOf, type StateChange } from '@cluster/interface'
 import { ChangeFeed, type ChangeFeedDeps } from '@cluster/pinset'
+import { cidOf, MemoryState } from '@cluster/pinset/harness'
 import { SeededRandom, settle } from '@cluster/testkit'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { cidOf } from '../../consensus-raft/test/commands.ts'
-import { MemoryState } from '../../replica/test/support/memory-state.ts'
 
 const enter = (deps: Omit<ChangeFeedDeps, 'state'> = {}, before = 0) => {
   const state = new MemoryState()

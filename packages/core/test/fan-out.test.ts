@@ -1,7 +1,7 @@
 import { ClusterError, type GlobalPinInfo, pinOf, TrackerStatus } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
+import { cidOf } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../../replica/test/support/cids.ts'
 import { PEERS, World } from './support/world.ts'
 
 describe('in a cluster of three', () => {

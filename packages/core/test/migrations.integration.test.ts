@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pinOf } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { cidOf } from '../../replica/test/support/cids.ts'
 import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../src/membership/peers/admin-states.ts'
 import { LibraryPeer } from './support/library-peer.ts'
 

@@ -1,6 +1,6 @@
 import { pause } from '@cluster/runtime'
+import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { VirtualClock } from '../../testkit/src/index.ts'
 import { Cached, costlyTtl } from '../src/cached.ts'
 
 it('a pause of the process during a costly call does not keep its result for days', async () => {

@@ -1,8 +1,8 @@
+import { peerIdAt, World } from '@cluster/core/harness'
 import { type Pin, pinOf } from '@cluster/interface'
+import { lacking } from '@cluster/peer-kit/harness'
+import { cidOf } from '@cluster/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { peerIdAt, World } from '../../core/test/support/world.ts'
-import { lacking } from '../../peer-kit/src/rpc/fallbacks.ts'
-import { cidOf } from '../../replica/test/support/cids.ts'
 import { observePins, requestEventOf, watchIdOf } from '../src/pins.ts'
 
 /** Each peer is named after its answer. `pinned8` and `pinned9` share an IPFS node. */

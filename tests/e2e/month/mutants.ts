@@ -1,4 +1,4 @@
-import type { Mutant } from '../../../packages/core/test/sim/mutants.ts'
+import type { Mutant } from '@cluster/core/harness/mutants'
 
 /** Bugs that the cluster simulation does not look for. They are in the peers, unless `isInCtl`. */
 export const MONTH_MUTANTS: Readonly<Record<string, Mutant & { readonly isInCtl?: true }>> = {

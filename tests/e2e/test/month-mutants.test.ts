@@ -1,5 +1,5 @@
+import { patchedSources } from '@cluster/core/harness/mutants'
 import { expect, it } from 'vitest'
-import { patchedSources } from '../../../packages/core/test/sim/mutants.ts'
 import { MONTH_MUTANTS } from '../month/mutants.ts'
 
 it.for(Object.entries(MONTH_MUTANTS))("the month's mutant %s applies to the current source", ([name, mutant]) => {

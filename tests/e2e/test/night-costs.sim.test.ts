@@ -1,8 +1,8 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { InFlight } from '@cluster/core/harness'
+import { BlockSender } from '@cluster/replica/harness'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
-import { InFlight } from '../../../packages/core/src/placement/allocator/in-flight.ts'
-import { BlockSender } from '../../../packages/replica/src/blocks/send/sender.ts'
 import { ctlOk } from '../src/outage/ctl.ts'
 import { MemoryPeers } from '../src/outage/memory-peers.ts'
 

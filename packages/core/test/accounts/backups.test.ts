@@ -1,3 +1,4 @@
+import { account, cidsOf, reaches } from '@cluster/account-service/harness'
 import {
   type AccountView,
   type AddOptions,
@@ -12,11 +13,11 @@ import {
   retentionText,
   versionAt,
 } from '@cluster/interface'
-import { SeededRandom } from '@cluster/testkit'
+import { addOptions, flat, once, SeededRandom } from '@cluster/testkit'
+import { clockOffBy, now, pass, run } from '@cluster/testkit/harness'
 import { describe, expect, it } from 'vitest'
-import { addOptions } from '../../../replica/test/support/uploads.ts'
-import { clockOffBy, now, pass, reaches, run, virtualPeer } from '../support/virtual-peer.ts'
-import { account, backupOf, cidsOf, flat, once } from './support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
+import { backupOf } from './support.ts'
 
 const DAY = 86_400_000
 const SOURCE = { [PinKey.savedFrom]: 'laptop:/docs' }

@@ -1,13 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { ALL, account, cidsOf, ROOT, STALE_MAX_MS } from '@cluster/account-service/harness'
 import { type PartialAddOptions, pinOf } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
-import { eventually } from '@cluster/testkit'
+import { cidOf, eventually } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
-import { STALE_MAX_MS } from '../../../account-service/src/tokens.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
-import { ALL, account, cidsOf, ROOT, reaches } from './support.ts'
+import { reaches } from './support.ts'
 
 const a = cidOf('a')
 const factors = (n: number) => ({ replicationFactorMin: n, replicationFactorMax: n })

@@ -1,12 +1,12 @@
+import { differenceOf } from '@cluster/account-service/harness'
 import { createImporter } from '@cluster/importer'
 import type { AddSource } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
+import { leaf, put, blocks as stored } from '@cluster/replica/harness'
+import { file, upload } from '@cluster/testkit'
 import * as dagPb from '@ipld/dag-pb'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { differenceOf } from '../../../account-service/src/difference.ts'
-import { file, upload } from '../../../replica/test/support/uploads.ts'
-import { leaf, put, blocks as stored } from '../support/dags.ts'
 
 type Files = Readonly<Record<string, string>>
 

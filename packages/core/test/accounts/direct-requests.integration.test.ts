@@ -1,12 +1,12 @@
+import { account } from '@cluster/account-service/harness'
 import { ClusterError, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
-import { eventually } from '@cluster/testkit'
+import type { FakeIpfs } from '@cluster/testkit'
+import { cidOf, eventually } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import type { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { collectUnattended } from '../../src/content/index.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
-import { account, onePeer, reaches } from './support.ts'
+import { onePeer, reaches } from './support.ts'
 
 const cid = cidOf('root')
 

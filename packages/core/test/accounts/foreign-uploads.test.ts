@@ -1,13 +1,13 @@
+import { ALL, account, cidsOf } from '@cluster/account-service/harness'
 import { type AccountView, type AddOptions, type Operations, pinOf, SCOPES, type UploadPart } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
+import { addOptions, collect, FakeIpfs, file, flat, once, upload } from '@cluster/testkit'
+import { run, until } from '@cluster/testkit/harness'
 import { CarBufferWriter } from '@ipld/car'
 import { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
-import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
-import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { defaultSettings } from '../../src/node/default-settings.ts'
-import { run, until, virtualPeer } from '../support/virtual-peer.ts'
-import { ALL, account, cidsOf, flat, once } from './support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const BACKUP = { name: 'papers', keep: 3, metadata: { 'pin-saved-from': 'laptop:/papers' } }
 const DENIED = { code: 'ACCESS_DENIED' }

@@ -1,8 +1,8 @@
+import { account, ROOT } from '@cluster/account-service/harness'
 import { type AccountView, type BulkChange, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
+import { cidOf, each } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { each, Peers } from '../history/peers.ts'
-import { account, ROOT } from './support.ts'
+import { Peers } from '../history/peers.ts'
 
 const cid = cidOf('content')
 const GRACE_MS = 120_000

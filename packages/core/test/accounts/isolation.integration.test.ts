@@ -1,3 +1,4 @@
+import { account, cidsOf } from '@cluster/account-service/harness'
 import { targetOf } from '@cluster/accounts'
 import {
   type AccountView,
@@ -9,13 +10,11 @@ import {
   requestersOf,
   TrackerStatus,
 } from '@cluster/interface'
-import { eventually } from '@cluster/testkit'
+import { addOptions, cidOf, eventually, flat, once } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { addOptions } from '../../../replica/test/support/uploads.ts'
 import { Peers } from '../history/peers.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
-import { account, cidsOf, flat, once, onePeer, reaches } from './support.ts'
+import { onePeer, reaches } from './support.ts'
 
 const [shared, fresh] = [cidOf('shared'), cidOf('fresh')]
 const ONE = { replicationFactorMin: 1, replicationFactorMax: 1 }

@@ -1,6 +1,6 @@
 import { ClusterError, PINSET_BACKUP, PinKey, PUBLIC_BACKUPS, pinOf } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { afterEach, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, World, type WorldOptions } from '../support/world.ts'
 
 const REFUSED = { code: 'BACKUPS_EXPOSED' }

@@ -1,8 +1,10 @@
+import { ALL, account, cidsOf, ROOT, reaches } from '@cluster/account-service/harness'
 import { nanosOf, pinOf } from '@cluster/interface'
+import { cidOf, flat, once } from '@cluster/testkit'
+import { now, pass } from '@cluster/testkit/harness'
 import { expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { now, pass, reaches, virtualPeer } from '../support/virtual-peer.ts'
-import { ALL, account, backupOf, cidsOf, flat, once, ROOT } from './support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
+import { backupOf } from './support.ts'
 
 type Cluster = Awaited<ReturnType<typeof virtualPeer>>['cluster']
 

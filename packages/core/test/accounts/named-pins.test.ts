@@ -1,9 +1,10 @@
+import { ALL, account } from '@cluster/account-service/harness'
 import { ADMIN_ACCOUNT, type Operations, type PinListOptions, PinType, pinHasName, pinOf } from '@cluster/interface'
+import { addOptions, cidOf, file, flat, upload } from '@cluster/testkit'
+import { until } from '@cluster/testkit/harness'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { addOptions, file, upload } from '../../../replica/test/support/uploads.ts'
-import { until, virtualPeer } from '../support/virtual-peer.ts'
-import { ALL, account, backupOf, flat } from './support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
+import { backupOf } from './support.ts'
 
 const [a, b, c] = ['a', 'b', 'c'].map(cidOf) as [string, string, string]
 

@@ -1,8 +1,9 @@
+import { ALL, account } from '@cluster/account-service/harness'
 import { ADMIN_ACCOUNT, PinKey, PinType, pinMarks, pinOf } from '@cluster/interface'
+import { cidOf, flat } from '@cluster/testkit'
+import { now, until } from '@cluster/testkit/harness'
 import { expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { now, until, virtualPeer } from '../support/virtual-peer.ts'
-import { ALL, account, flat } from './support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]
 const uploadedAs = (name: string) => ({ [PinKey.fileName]: name })

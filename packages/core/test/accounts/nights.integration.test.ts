@@ -1,15 +1,14 @@
 import { join } from 'node:path'
+import { AccountStore } from '@cluster/account-service'
+import { account, accountAtFormat3, VersionComparer } from '@cluster/account-service/harness'
 import { createImporter } from '@cluster/importer'
 import { type AccountView, type Block, PinKey, type Quota, type UploadPart } from '@cluster/interface'
 import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embedded'
 import { node, rawBlock } from '@cluster/ipfs-connector/testing'
-import { eventually } from '@cluster/testkit'
+import { addOptions, eventually, file, flat, upload } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
-import { VersionComparer } from '../../../account-service/src/compare.ts'
-import { AccountStore } from '../../../account-service/src/store.ts'
-import { addOptions, file, upload } from '../../../replica/test/support/uploads.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
-import { account, accountAtFormat3, flat, reaches } from './support.ts'
+import { reaches } from './support.ts'
 
 const FILES = 300
 const FOLDER_BYTES = FILES * 2_000

@@ -1,10 +1,12 @@
+import { ALL, account, cidsOf, ROOT } from '@cluster/account-service/harness'
+import { putObject } from '@cluster/accounts/harness'
 import { type AccountView, type PinEdit, type PinSelection, PUBLIC_BACKUPS, pinOf } from '@cluster/interface'
+import { FakeIpfs, flat, once } from '@cluster/testkit'
+import { pass, run, until } from '@cluster/testkit/harness'
 import { describe, expect, it } from 'vitest'
-import { putObject } from '../../../accounts/test/entries.ts'
-import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { defaultSettings } from '../../src/node/default-settings.ts'
-import { pass, run, until, virtualPeer } from '../support/virtual-peer.ts'
-import { ALL, account, backupOf, cidsOf, flat, once, ROOT } from './support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
+import { backupOf } from './support.ts'
 
 const bucket = 'photos'
 const DENIED = { code: 'ACCESS_DENIED' }

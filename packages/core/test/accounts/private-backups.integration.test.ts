@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { ALL, account, cidsOf } from '@cluster/account-service/harness'
 import { PINSET_BACKUP, PinKey, PUBLIC_BACKUPS, pinOf } from '@cluster/interface'
-import { eventually } from '@cluster/testkit'
+import { eventually, once } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { LibraryPeer } from '../support/library-peer.ts'
-import { ALL, account, cidsOf, once } from './support.ts'
 
 const REFUSED = { code: 'BACKUPS_EXPOSED' }
 

@@ -1,3 +1,4 @@
+import { ALL, account, cidsOf } from '@cluster/account-service/harness'
 import {
   type Operations,
   type PartialAddOptions,
@@ -6,11 +7,11 @@ import {
   PUBLIC_BACKUPS,
   pinOf,
 } from '@cluster/interface'
+import { addOptions, FakeIpfs, flat, once } from '@cluster/testkit'
+import { run } from '@cluster/testkit/harness'
 import { expect, it } from 'vitest'
-import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
-import { addOptions } from '../../../replica/test/support/uploads.ts'
-import { run, virtualPeer } from '../support/virtual-peer.ts'
-import { ALL, account, backupOf, cidsOf, flat, once } from './support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
+import { backupOf } from './support.ts'
 
 const SAVED = { metadata: { [PinKey.savedFrom]: 'laptop:/docs' } }
 const REFUSED = { code: 'BACKUPS_EXPOSED' }

@@ -1,11 +1,9 @@
+import { ALL, account, cidsOf, promptSources, reaches } from '@cluster/account-service/harness'
 import { type AccountView, type AddOptions, type GlobalPinInfo, pinOf, TrackerStatus } from '@cluster/interface'
-import { VirtualClock } from '@cluster/testkit'
+import { addOptions, cidOf, flat, VirtualClock } from '@cluster/testkit'
+import { until } from '@cluster/testkit/harness'
 import { expect, it, vi } from 'vitest'
-import { promptSources } from '../../../account-service/src/view/uploads.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { addOptions } from '../../../replica/test/support/uploads.ts'
-import { reaches, until, virtualPeer } from '../support/virtual-peer.ts'
-import { ALL, account, cidsOf, flat } from './support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const [a, b] = ['a', 'b'].map(cidOf) as [string, string]
 const KIB = 1_024

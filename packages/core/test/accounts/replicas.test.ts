@@ -1,8 +1,8 @@
+import { account } from '@cluster/account-service/harness'
 import { ClusterError } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { Peers } from '../history/peers.ts'
-import { account } from './support.ts'
 
 const cid = cidOf('content')
 

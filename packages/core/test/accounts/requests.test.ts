@@ -1,3 +1,4 @@
+import { ALL, account, cidsOf, reaches } from '@cluster/account-service/harness'
 import {
   type AccountView,
   ADMIN_ACCOUNT,
@@ -9,11 +10,10 @@ import {
   SCOPES,
   TrackerStatus,
 } from '@cluster/interface'
+import { cidOf, each, flat } from '@cluster/testkit'
+import { now, until } from '@cluster/testkit/harness'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { each } from '../history/peers.ts'
-import { now, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
-import { ALL, account, cidsOf, flat } from './support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(cidOf) as [string, string, string, string]
 

@@ -1,8 +1,10 @@
+import { ALL, account, cidsOf, ROOT, reaches } from '@cluster/account-service/harness'
 import { pinOf } from '@cluster/interface'
+import { cidOf, flat, once } from '@cluster/testkit'
+import { pass, until } from '@cluster/testkit/harness'
 import { expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { pass, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
-import { ALL, account, backupOf, cidsOf, flat, once, ROOT } from './support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
+import { backupOf } from './support.ts'
 
 const [a, b, c] = ['a', 'b', 'c'].map(cidOf) as [string, string, string]
 

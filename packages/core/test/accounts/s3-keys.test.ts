@@ -1,7 +1,9 @@
-import { MemoryLogger } from '@cluster/testkit'
+import { ALL, account, accountAtFormat3, ROOT } from '@cluster/account-service/harness'
+import { flat, MemoryLogger, once } from '@cluster/testkit'
+import { now, pass, run } from '@cluster/testkit/harness'
 import { expect, it } from 'vitest'
-import { now, pass, run, virtualPeer } from '../support/virtual-peer.ts'
-import { ALL, account, accountAtFormat3, backupOf, flat, once, ROOT } from './support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
+import { backupOf } from './support.ts'
 
 const FULL = { account: 'alice', scopes: ALL }
 

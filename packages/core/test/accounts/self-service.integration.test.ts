@@ -1,10 +1,9 @@
+import { ALL, account, cidsOf, ROOT } from '@cluster/account-service/harness'
 import { type AccountView, type AddOptions, type AddSource, PinKey, pinOf } from '@cluster/interface'
-import { eventually } from '@cluster/testkit'
+import { addOptions, cidOf, eventually, flat, once } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { addOptions } from '../../../replica/test/support/uploads.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
-import { ALL, account, backupOf, cidsOf, flat, once, onePeer, ROOT, reaches } from './support.ts'
+import { backupOf, onePeer, reaches } from './support.ts'
 
 const DAY_MS = 86_400_000
 const FULL = { account: 'alice', scopes: ALL }

@@ -1,10 +1,10 @@
 import { mkdirSync, readFileSync, rmdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { account, accountAtFormat3 } from '@cluster/account-service/harness'
 import { Tables } from '@cluster/accounts'
 import { eventually } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { LibraryPeer } from '../support/library-peer.ts'
-import { account, accountAtFormat3 } from './support.ts'
 
 /** A restarted peer with an account of version 1. */
 async function upgraded() {

@@ -1,9 +1,10 @@
+import { ALL, account, cidsOf } from '@cluster/account-service/harness'
 import type { AddOptions, Operations } from '@cluster/interface'
+import { addOptions } from '@cluster/testkit'
+import { until } from '@cluster/testkit/harness'
 import { expect, it, vi } from 'vitest'
-import { addOptions } from '../../../replica/test/support/uploads.ts'
 import { PinService } from '../../src/claims/index.ts'
-import { until, virtualPeer } from '../support/virtual-peer.ts'
-import { ALL, account, cidsOf } from './support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const KIB = 1_024
 

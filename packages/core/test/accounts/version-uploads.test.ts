@@ -1,3 +1,4 @@
+import { ALL, account, cidsOf, reaches } from '@cluster/account-service/harness'
 import {
   type AddOptions,
   type AddSource,
@@ -7,11 +8,10 @@ import {
   PinKey,
   pinOf,
 } from '@cluster/interface'
+import { addOptions, cidOf, flat, once } from '@cluster/testkit'
+import { pass, until } from '@cluster/testkit/harness'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { addOptions } from '../../../replica/test/support/uploads.ts'
-import { pass, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
-import { ALL, account, cidsOf, flat, once } from './support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const file = (text: string, path = 'file'): AddSource => ({ type: 'file', path, content: once(text) })
 

@@ -1,8 +1,9 @@
+import { account } from '@cluster/account-service/harness'
 import { pinOf } from '@cluster/interface'
+import { addOptions, collect, file, upload } from '@cluster/testkit'
+import { run } from '@cluster/testkit/harness'
 import { expect, it } from 'vitest'
-import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
-import { run, virtualPeer } from '../support/virtual-peer.ts'
-import { account } from './support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const OPTIONS = { name: 'confidential', metadata: { confidential: 'yes' } }
 

@@ -1,9 +1,9 @@
+import { ALL, account } from '@cluster/account-service/harness'
 import { type AddOptions, type AddSource, type Clock, ClusterError, millisOf, pinOf } from '@cluster/interface'
+import { addOptions, cidOf, flat, once } from '@cluster/testkit'
+import { clockOffBy, pass, run } from '@cluster/testkit/harness'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { addOptions } from '../../../replica/test/support/uploads.ts'
-import { clockOffBy, pass, run, virtualPeer } from '../support/virtual-peer.ts'
-import { ALL, account, flat, once } from './support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const YEAR = 365 * 86_400_000
 const KINDS = ['upload', 'sharded upload', 'version', 'pin by CID'] as const

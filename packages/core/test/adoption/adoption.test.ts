@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { PinState, RaftFolder } from '@cluster/consensus-raft'
+import { pinEntry, unpinEntry } from '@cluster/consensus-raft/harness'
 import {
   type CidText,
   ClusterError,
@@ -16,21 +17,16 @@ import {
   PinType,
   pinOf,
 } from '@cluster/interface'
+import { completeFake, trackerPolicy } from '@cluster/peer-kit/harness'
 import { levelStores } from '@cluster/pinset'
+import { cidOf, PEERS } from '@cluster/pinset/harness'
+import { defaultTrackerConfig, Ledger, LevelLedger } from '@cluster/replica'
+import type { AdoptionStore } from '@cluster/replica/harness'
+import { Adoption, type AdoptionDeps, adoptionStore, NO_GRACE } from '@cluster/replica/harness'
 import { Workers } from '@cluster/runtime'
-import { eventually, MemoryLogger, VirtualClock } from '@cluster/testkit'
+import { eventually, FakeIpfs, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { cidOf, PEERS, pinEntry, unpinEntry } from '../../../consensus-raft/test/commands.ts'
-import { Adoption, type AdoptionDeps } from '../../../replica/src/adoption/adoption.ts'
-import { adoptionStore } from '../../../replica/src/adoption/folder-store.ts'
-import type { AdoptionStore } from '../../../replica/src/adoption/store.ts'
-import { defaultTrackerConfig } from '../../../replica/src/tracker/config.ts'
-import { Ledger } from '../../../replica/src/tracker/ledger.ts'
-import { LevelLedger } from '../../../replica/src/tracker/level-ledger.ts'
-import { completeFake } from '../../../replica/test/support/connector.ts'
-import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
-import { trackerPolicy } from '../../../replica/test/support/policy.ts'
-import { NO_GRACE, trackerOf } from '../support/tracker.ts'
+import { trackerOf } from '../support/tracker.ts'
 
 const [SELF, OTHER] = PEERS
 const [a, b, c] = [cidOf(1), cidOf(2), cidOf(4)]

@@ -7,10 +7,9 @@ import { RaftFolder } from '@cluster/consensus-raft'
 import { type IpfsConnector, IpfsPinStatus, pinOf } from '@cluster/interface'
 import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embedded'
 import { rawBlock, stream } from '@cluster/ipfs-connector/testing'
-import { eventually } from '@cluster/testkit'
+import { checkRepository } from '@cluster/replica'
+import { eventually, FakeIpfs } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
-import { checkRepository } from '../../../replica/src/adoption/repository.ts'
-import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { createPeer } from '../../src/node/create-peer.ts'
 
 /** A peer's directory, in which `ipfs` stands for the mount point of a disk. */

@@ -1,7 +1,6 @@
 import { pinOf } from '@cluster/interface'
-import { settle } from '@cluster/testkit'
+import { cidOf, settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { World } from '../support/world.ts'
 
 const MINUTE = 60_000

@@ -1,14 +1,14 @@
 import { linksOf, walkInOrder } from '@cluster/connector-kit'
 import { type BlockRun, type PeerId, pinOf, type ReadAhead } from '@cluster/interface'
+import type { WantedRun } from '@cluster/peer-kit/harness'
+import { BlockReader, blocks, file, put } from '@cluster/replica/harness'
 import { pause } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
-import type { WantedRun } from '../../../peer-kit/src/rpc/pull.ts'
-import { BlockReader } from '../../../replica/src/blocks/read/reader.ts'
 import { dagAt } from '../../src/content/files.ts'
 import { Downloads } from '../../src/holds/downloads.ts'
-import { blocks, bytesOf, file, put } from '../support/dags.ts'
+import { bytesOf } from '../support/dags.ts'
 
 const CHUNK = 256 << 10
 const chunks = Array.from({ length: 64 }, (_, i) => Buffer.alloc(CHUNK, i))

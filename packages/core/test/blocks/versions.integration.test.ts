@@ -6,10 +6,10 @@ import { parseCid } from '@cluster/interface/forms'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'
 import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embedded'
 import { node, rawBlock, stream } from '@cluster/ipfs-connector/testing'
+import type { ClusterSettings } from '@cluster/peer-kit'
 import { unlessAborted } from '@cluster/runtime'
 import { eventually, FakeKubo } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import type { ClusterSettings } from '../../../peer-kit/src/settings/cluster.ts'
 import { createPeer } from '../../src/node/create-peer.ts'
 
 const FILE_BYTES = 50_000

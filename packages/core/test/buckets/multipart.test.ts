@@ -1,7 +1,7 @@
+import { Entries } from '@cluster/account-service/harness'
 import { type ChooseParts, PinType } from '@cluster/interface'
+import { flat } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
-import { Entries } from '../../../account-service/src/buckets/entries.ts'
-import { flat } from '../accounts/support.ts'
 import {
   BUCKET,
   bodyOf,

@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto'
 import { text } from 'node:stream/consumers'
+import { ALL, account } from '@cluster/account-service/harness'
 import { type BucketApi, ClusterError, KEY_BYTES_MAX, type Scope } from '@cluster/interface'
 import { expect, it, vi } from 'vitest'
-import { ALL, account } from '../accounts/support.ts'
 import {
   BUCKET,
   bodyOf,

@@ -1,10 +1,10 @@
 import { hash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
+import { ALL, account } from '@cluster/account-service/harness'
 import type { Body, BucketApi, ChooseParts, ObjectName, Quota, Scope } from '@cluster/interface'
+import type { ClusterSettings } from '@cluster/peer-kit'
+import { DagIpfs } from '@cluster/replica/harness'
 import { expect } from 'vitest'
-import type { ClusterSettings } from '../../../peer-kit/src/settings/cluster.ts'
-import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
-import { ALL, account } from '../accounts/support.ts'
 import { Peers } from '../history/peers.ts'
 
 export const BUCKET = 'photos'

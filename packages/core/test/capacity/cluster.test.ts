@@ -1,8 +1,7 @@
 import { type AddOptions, ClusterError, type Pin, pinOf } from '@cluster/interface'
+import { type Dag, dagOf, noise } from '@cluster/replica/harness'
+import { addOptions, cidOf, collect, file, upload } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { type Dag, dagOf, noise } from '../../../replica/test/capacity/dags.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { candidatesFor } from '../../src/placement/allocation.ts'
 import { PEERS, type Peer, World } from '../support/world.ts'
 

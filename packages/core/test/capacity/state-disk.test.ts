@@ -1,8 +1,8 @@
 import { type BulkLine, pinOf } from '@cluster/interface'
+import { addOptions, cidOf, collect, file, upload } from '@cluster/testkit'
+import { until } from '@cluster/testkit/harness'
 import { expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
-import { until, virtualPeer } from '../support/virtual-peer.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const SHORTAGE = 'its state disk has 1 MB free'
 const FULL = { code: 'PEER_FULL', message: expect.stringContaining(SHORTAGE) }

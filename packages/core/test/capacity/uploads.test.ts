@@ -1,7 +1,7 @@
 import type { AddOptions } from '@cluster/interface'
+import { noise } from '@cluster/replica/harness'
+import { addOptions, collect, file, upload } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { noise } from '../../../replica/test/capacity/dags.ts'
-import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { PEERS, type Peer, World } from '../support/world.ts'
 
 const [A, B, C] = PEERS

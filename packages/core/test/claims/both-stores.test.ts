@@ -1,3 +1,4 @@
+import { ALL, account, ROOT } from '@cluster/account-service/harness'
 import {
   type CidText,
   nanosOf,
@@ -9,10 +10,11 @@ import {
   pinOf,
   publishedUntil,
 } from '@cluster/interface'
+import { cidOf, flat, once } from '@cluster/testkit'
+import { now, pass, until } from '@cluster/testkit/harness'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { ALL, account, backupOf, flat, once, ROOT } from '../accounts/support.ts'
-import { now, pass, until, virtualPeer } from '../support/virtual-peer.ts'
+import { backupOf } from '../accounts/support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]
 const DAY_MS = 86_400_000

@@ -1,7 +1,7 @@
 import { pinOf } from '@cluster/interface'
+import { defaultHistorySettings } from '@cluster/peer-kit'
+import { cidOf } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
-import { defaultHistorySettings } from '../../../peer-kit/src/settings/history.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { World } from '../support/world.ts'
 
 const HOUR_MS = 3_600_000

@@ -1,8 +1,7 @@
 import { IpfsPinStatus, type Pin, PinType, pinOf } from '@cluster/interface'
-import { settle } from '@cluster/testkit'
+import { cidOf, settle } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { linkNodes } from '../../src/content/adder/sharding.ts'
 import { PEERS, World } from '../support/world.ts'
 

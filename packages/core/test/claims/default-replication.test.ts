@@ -1,13 +1,15 @@
+import { ALL, account } from '@cluster/account-service/harness'
 import { ADMIN_ACCOUNT, type Factors, type Pin, PUBLIC_BACKUPS, pinOf } from '@cluster/interface'
+import { cidOf, flat, once } from '@cluster/testkit'
+import { run } from '@cluster/testkit/harness'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { Footprint } from '../../src/claims/defaults/footprint.ts'
 import { SETTING } from '../../src/claims/defaults/setting.ts'
 import type { Cluster } from '../../src/node/cluster.ts'
-import { ALL, account, backupOf, flat, once } from '../accounts/support.ts'
+import { backupOf } from '../accounts/support.ts'
 import { Peers } from '../history/peers.ts'
 import { actAsGo } from '../support/act-as.ts'
-import { run, virtualPeer } from '../support/virtual-peer.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 import { PEERS, testSettings, World, type WorldOptions } from '../support/world.ts'
 
 const exactly = (count: number): Factors => ({ min: count, max: count })

@@ -1,7 +1,7 @@
 import { type CidText, type Pin, PinType, pinOf } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { linkNodes } from '../../src/content/adder/sharding.ts'
 import { World } from '../support/world.ts'
 

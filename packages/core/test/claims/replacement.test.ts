@@ -1,7 +1,6 @@
 import { PinType, pinOf, successorOf } from '@cluster/interface'
-import { settle } from '@cluster/testkit'
+import { cidOf, settle } from '@cluster/testkit'
 import { afterEach, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { World } from '../support/world.ts'
 
 const [a, b, c] = ['a', 'b', 'c'].map(cidOf) as [string, string, string]

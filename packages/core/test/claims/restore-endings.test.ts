@@ -1,12 +1,13 @@
+import { account, ROOT, reaches } from '@cluster/account-service/harness'
 import { keyOf } from '@cluster/connector-kit'
 import { backupTrailerOf, PinKey, pinOf, type RestoredPin } from '@cluster/interface'
+import { blocks, DagIpfs, leaf } from '@cluster/replica/harness'
+import { cidOf, flat, once } from '@cluster/testkit'
+import { pass } from '@cluster/testkit/harness'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
 import type { StoredBackup } from '../../src/index.ts'
-import { account, backupOf, flat, once, ROOT } from '../accounts/support.ts'
-import { blocks, leaf } from '../support/dags.ts'
-import { pass, reaches, virtualPeer } from '../support/virtual-peer.ts'
+import { backupOf } from '../accounts/support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const [shared, first, second] = ['shared', 'first', 'second'].map((text) => `${leaf(text)}`) as [string, string, string]
 

@@ -1,9 +1,9 @@
 import { type Pin, PinType, pinOf, type RestoreOptions } from '@cluster/interface'
 import { needsOf, withNeeds } from '@cluster/pinset'
+import { compareCids } from '@cluster/pinset/harness'
 import { withTrailer } from '@cluster/runtime/backup'
+import { cidOf } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { compareCids } from '../../../replica/test/support/memory-state.ts'
 import { PEERS, type Peer, World } from '../support/world.ts'
 
 const [a, b, c, d] = [cidOf('a'), cidOf('b'), cidOf('c'), cidOf('d')]

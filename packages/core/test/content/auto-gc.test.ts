@@ -1,9 +1,9 @@
 import { type BulkChange, pinOf } from '@cluster/interface'
+import { defaultHistorySettings } from '@cluster/peer-kit'
+import { DagIpfs } from '@cluster/replica/harness'
 import { pause } from '@cluster/runtime'
+import { addOptions, collect, file, upload } from '@cluster/testkit'
 import { afterEach, expect, it, vi } from 'vitest'
-import { defaultHistorySettings } from '../../../peer-kit/src/settings/history.ts'
-import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
-import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { World } from '../support/world.ts'
 
 const GRACE_MS = 240_000

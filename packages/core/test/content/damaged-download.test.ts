@@ -1,10 +1,10 @@
 import { keyOf } from '@cluster/connector-kit'
 import type { IpfsConnector } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
+import { DagIpfs } from '@cluster/replica/harness'
 import { unlessAborted } from '@cluster/runtime'
+import { addOptions, collect, file, upload } from '@cluster/testkit'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
-import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { World } from '../support/world.ts'
 
 /** Each directory has a bad file, so that no two of them are read at the same time. */

@@ -1,7 +1,8 @@
+import { blocks, directory, leaf, node, shard } from '@cluster/replica/harness'
 import { beforeEach, expect, it } from 'vitest'
 import { entriesAt } from '../../src/content/files.ts'
 import { cbor, chain, cidsIn } from '../support/chains.ts'
-import { blocks, bytesOf, counts, deps, directory, leaf, node, open, shard } from '../support/dags.ts'
+import { bytesOf, counts, deps, open } from '../support/dags.ts'
 
 const DEPTH = 20_000
 

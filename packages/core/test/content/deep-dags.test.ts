@@ -1,9 +1,10 @@
+import { blocks, leaf, node } from '@cluster/replica/harness'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { beforeEach, expect, it } from 'vitest'
 import { cbor, chain, cidsIn } from '../support/chains.ts'
-import { blocks, counts, leaf, node, open } from '../support/dags.ts'
+import { counts, open } from '../support/dags.ts'
 
 beforeEach(() => {
   blocks.clear()

@@ -1,7 +1,10 @@
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
+import { malform } from '@cluster/exporter/harness'
+import { importZeros } from '@cluster/importer/harness'
 import type { CarOptions } from '@cluster/interface'
+import { blocks, directory, file, leaf, node, put, shard } from '@cluster/replica/harness'
 import { VirtualClock } from '@cluster/testkit'
 import { CarBufferReader } from '@ipld/car/buffer-reader'
 import * as dagCbor from '@ipld/dag-cbor'
@@ -9,23 +12,8 @@ import * as dagPb from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
 import type { CID } from 'multiformats/cid'
 import { beforeEach, expect, it, onTestFinished } from 'vitest'
-import { malform } from '../../../exporter/test/malformed.ts'
-import { importZeros } from '../../../exporter/test/zeros.ts'
 import { dagAt, entriesAt } from '../../src/content/files.ts'
-import {
-  blocks,
-  bytesOf,
-  counts,
-  deps,
-  depsOf,
-  directory,
-  file,
-  leaf,
-  node,
-  open,
-  put,
-  shard,
-} from '../support/dags.ts'
+import { bytesOf, counts, deps, depsOf, open } from '../support/dags.ts'
 
 beforeEach(() => blocks.clear())
 

@@ -1,8 +1,8 @@
 import { ClusterError, pinOf } from '@cluster/interface'
+import { defaultHistorySettings } from '@cluster/peer-kit'
 import { pause } from '@cluster/runtime'
+import { cidOf } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
-import { defaultHistorySettings } from '../../../peer-kit/src/settings/history.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { World } from '../support/world.ts'
 
 const MINUTE = 60_000

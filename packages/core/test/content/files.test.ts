@@ -1,7 +1,6 @@
 import type { AddSource } from '@cluster/interface'
-import { settle } from '@cluster/testkit'
+import { addOptions, collect, file, settle, upload } from '@cluster/testkit'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { World } from '../support/world.ts'
 
 const LONG = 'long '.repeat(200_000)

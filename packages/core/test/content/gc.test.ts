@@ -1,9 +1,7 @@
 import { pinOf } from '@cluster/interface'
-import { settle } from '@cluster/testkit'
+import { DagIpfs } from '@cluster/replica/harness'
+import { addOptions, cidOf, collect, file, settle, upload } from '@cluster/testkit'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
-import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const a = cidOf('a')

@@ -1,9 +1,8 @@
 import { type BulkChange, ClusterError, errorText, IpfsPinStatus, pinOf } from '@cluster/interface'
+import { defaultHistorySettings } from '@cluster/peer-kit'
+import { dagOf, noise } from '@cluster/replica/harness'
+import { cidOf, file } from '@cluster/testkit'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { defaultHistorySettings } from '../../../peer-kit/src/settings/history.ts'
-import { dagOf, noise } from '../../../replica/test/capacity/dags.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { file } from '../../../replica/test/support/uploads.ts'
 import { actAsGo } from '../support/act-as.ts'
 import { PEERS, World, type WorldOptions } from '../support/world.ts'
 

@@ -1,8 +1,7 @@
 import { ClusterError, type GcOptions, type PeerId, PinType, pinOf } from '@cluster/interface'
+import { dagOf, noise } from '@cluster/replica/harness'
+import { cidOf, file } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { dagOf, noise } from '../../../replica/test/capacity/dags.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { file } from '../../../replica/test/support/uploads.ts'
 import { collectUnattended } from '../../src/content/index.ts'
 import { PEERS, World } from '../support/world.ts'
 

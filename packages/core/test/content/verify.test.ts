@@ -1,9 +1,8 @@
 import { type PinsetCheck, PinType, pinOf, TrackerStatus } from '@cluster/interface'
+import { SAMPLE_INTERVAL_MS } from '@cluster/replica/harness'
 import { pause } from '@cluster/runtime'
-import { settle } from '@cluster/testkit'
+import { cidOf, settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { SAMPLE_INTERVAL_MS } from '../../../replica/src/blocks/check/sampler.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]

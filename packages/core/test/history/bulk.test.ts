@@ -1,11 +1,11 @@
 import { type BulkLine, type CidText, ClusterError, pinOf, type RestoredPin } from '@cluster/interface'
+import { memoryHistoryStores } from '@cluster/replica'
+import { cidOf, each } from '@cluster/testkit'
 import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
-import { memoryHistoryStores } from '../../../replica/src/history/stores.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { BATCH_MAX } from '../../src/claims/bulk/plan.ts'
 import { ReadAhead } from '../../src/claims/bulk/read-ahead.ts'
-import { each, Peers } from './peers.ts'
+import { Peers } from './peers.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]
 const pin = (cid: CidText, options = {}): BulkLine => ({ type: 'pin', pin: pinOf(cid, options) })

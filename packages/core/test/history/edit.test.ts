@@ -1,3 +1,4 @@
+import { ALL, account, cidsOf, reaches } from '@cluster/account-service/harness'
 import {
   ADMIN_ACCOUNT,
   nanosOf,
@@ -8,10 +9,9 @@ import {
   PinType,
   pinOf,
 } from '@cluster/interface'
+import { cidOf, flat } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { ALL, account, cidsOf, flat } from '../accounts/support.ts'
-import { reaches, virtualPeer } from '../support/virtual-peer.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 import { Peers } from './peers.ts'
 
 const [a, b, c] = [cidOf('a'), cidOf('b'), cidOf('c')]

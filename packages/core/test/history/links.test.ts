@@ -1,3 +1,4 @@
+import { ALL, account, ROOT, reaches } from '@cluster/account-service/harness'
 import { keyOf } from '@cluster/connector-kit'
 import {
   nanosOf,
@@ -9,12 +10,12 @@ import {
   pinOf,
   type RestoredPin,
 } from '@cluster/interface'
+import { blocks, DagIpfs, leaf } from '@cluster/replica/harness'
+import { cidOf, flat, once } from '@cluster/testkit'
+import { now, pass, until } from '@cluster/testkit/harness'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
-import { ALL, account, backupOf, flat, once, ROOT } from '../accounts/support.ts'
-import { blocks, leaf } from '../support/dags.ts'
-import { now, pass, reaches, until, virtualPeer } from '../support/virtual-peer.ts'
+import { backupOf } from '../accounts/support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const content = leaf('shared')
 const [cid, other] = [`${content}`, cidOf('other')]

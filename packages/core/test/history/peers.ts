@@ -1,14 +1,11 @@
 import { MemoryFolder } from '@cluster/consensus-raft'
 import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
-import { peerHandlers } from '@cluster/peer-kit/rpc'
+import { defaultHistorySettings, type HistorySettings } from '@cluster/peer-kit'
+import { createRemotePeers, type PeerClient, peerHandlers } from '@cluster/peer-kit/rpc'
 import { MemoryNetwork } from '@cluster/raft'
-import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
+import { MemoryLedger, memoryHistoryStores } from '@cluster/replica'
+import { FakeIpfs, MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
 import { onTestFinished } from 'vitest'
-import { createRemotePeers, type PeerClient } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
-import { defaultHistorySettings, type HistorySettings } from '../../../peer-kit/src/settings/history.ts'
-import { memoryHistoryStores } from '../../../replica/src/history/stores.ts'
-import { MemoryLedger } from '../../../replica/src/tracker/memory-ledger.ts'
-import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { createPeer, type RaftPeer } from '../../src/index.ts'
 import { defaultSettings } from '../../src/node/default-settings.ts'
 import type { PeerSettings } from '../../src/node/peer-adapters.ts'
@@ -188,8 +185,4 @@ export class Peers {
       isOurs: () => true,
     }
   }
-}
-
-export async function* each<T>(items: AsyncIterable<T> | Iterable<T>): AsyncGenerator<T> {
-  yield* items
 }

@@ -1,11 +1,12 @@
+import { ALL, account, ROOT } from '@cluster/account-service/harness'
 import { ADMIN_ACCOUNT, type BulkChange, nanosOf, PinKey, PinType, pinOf } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
+import { cidOf, each, flat } from '@cluster/testkit'
+import { now } from '@cluster/testkit/harness'
 import { describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { BATCH_MAX } from '../../src/claims/bulk/plan.ts'
-import { ALL, account, flat, ROOT } from '../accounts/support.ts'
-import { now, virtualPeer } from '../support/virtual-peer.ts'
-import { each, Peers } from './peers.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
+import { Peers } from './peers.ts'
 
 const [a, b, c] = [cidOf('a'), cidOf('b'), cidOf('c')]
 const by = (user: string, group?: string) => ({ by: { user, address: undefined, group } })

@@ -1,11 +1,10 @@
+import { ALL } from '@cluster/account-service/harness'
 import { ADMIN_ACCOUNT, type BulkChange, type CidText, nanosOf, type Pin, pinOf } from '@cluster/interface'
 import { isPart, withNeeds } from '@cluster/pinset'
+import { memoryHistoryStores } from '@cluster/replica'
+import { addOptions, cidOf, each, file, upload } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { memoryHistoryStores } from '../../../replica/src/history/stores.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { addOptions, file, upload } from '../../../replica/test/support/uploads.ts'
-import { ALL } from '../accounts/support.ts'
-import { each, Peers } from './peers.ts'
+import { Peers } from './peers.ts'
 
 const [a, b, c] = [cidOf('a'), cidOf('b'), cidOf('c')]
 const alice = { by: { user: 'alice ü', address: '10.0.0.1' } }

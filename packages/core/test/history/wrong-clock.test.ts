@@ -1,14 +1,11 @@
 import { MemoryFolder } from '@cluster/consensus-raft'
 import { type BulkChange, pinOf } from '@cluster/interface'
-import { MemoryFiles } from '@cluster/testkit'
+import { defaultHistorySettings, type HistorySettings } from '@cluster/peer-kit'
+import { MemoryLedger, memoryHistoryStores } from '@cluster/replica'
+import { cidOf, FakeIpfs, flat, MemoryFiles } from '@cluster/testkit'
+import { clockOffBy, now, pass, run, until } from '@cluster/testkit/harness'
 import { describe, expect, it } from 'vitest'
-import { defaultHistorySettings, type HistorySettings } from '../../../peer-kit/src/settings/history.ts'
-import { memoryHistoryStores } from '../../../replica/src/history/stores.ts'
-import { MemoryLedger } from '../../../replica/src/tracker/memory-ledger.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
-import { flat } from '../accounts/support.ts'
-import { clockOffBy, now, pass, run, until, virtualPeer } from '../support/virtual-peer.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const MINUTE = 60_000
 const HOUR = 60 * MINUTE

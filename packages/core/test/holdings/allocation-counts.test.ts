@@ -1,8 +1,8 @@
 import { type Pin, PinType, pinOf } from '@cluster/interface'
+import { MemoryState } from '@cluster/pinset/harness'
+import { cidOf } from '@cluster/testkit'
 import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { MemoryState } from '../../../replica/test/support/memory-state.ts'
 import { AllocationCounts, SAMPLE_MAX } from '../../src/holdings/allocation-counts.ts'
 
 const pin = (n: number, peers: number): Pin => ({

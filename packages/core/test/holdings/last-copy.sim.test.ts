@@ -1,5 +1,5 @@
+import { cidOf } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { a, drain, first, MINUTE, pin, removalToOneCopy, second, slowReads, start, world } from './support.ts'
 
 describe('a replica that takes long to read', () => {

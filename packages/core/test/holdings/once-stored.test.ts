@@ -1,10 +1,9 @@
+import { ALL, account } from '@cluster/account-service/harness'
 import { type CidText, nanosOf, pinOf, TrackerStatus } from '@cluster/interface'
-import { MemoryFiles, MemoryLogger } from '@cluster/testkit'
+import { ALLOCATED, pinStatusOf } from '@cluster/rest-api/harness'
+import { cidOf, MemoryFiles, MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { ALLOCATED, pinStatusOf } from '../../../rest-api/src/pinning-service/pin-status.ts'
 import { LISTED_MAX, OnceStored } from '../../src/holdings/once-stored.ts'
-import { ALL, account } from '../accounts/support.ts'
 import { Peers } from '../history/peers.ts'
 import { a, first, MINUTE, pin, second, start, world } from './support.ts'
 

@@ -1,6 +1,6 @@
 import { pinOf } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const [first, second, third] = PEERS

@@ -1,6 +1,6 @@
 import { ClusterError, pinOf } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { actAsGo } from '../support/act-as.ts'
 import { PEERS, World } from '../support/world.ts'
 

@@ -1,7 +1,6 @@
 import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
-import { settle } from '@cluster/testkit'
+import { cidOf, settle } from '@cluster/testkit'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { Probe, type ProbeDeps } from '../../src/holdings/probe.ts'
 import { World } from '../support/world.ts'
 

@@ -1,7 +1,7 @@
 import { type CidText, type PeerId, pinOf } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
+import { cidOf } from '@cluster/testkit'
 import { onTestFinished, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, type Peer, World } from '../support/world.ts'
 
 export const a = cidOf('a')

@@ -1,7 +1,6 @@
 import { pinOf } from '@cluster/interface'
-import { settle } from '@cluster/testkit'
+import { cidOf, settle } from '@cluster/testkit'
 import { afterEach, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { TagsInformer } from '../../src/membership/monitor/informer/tags.ts'
 import { testSettings, World } from '../support/world.ts'
 

@@ -1,9 +1,8 @@
 import { IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
+import { completeFake } from '@cluster/peer-kit/harness'
+import { ipfsPortOf } from '@cluster/peer-kit/ipfs'
+import { cidOf, FakeIpfs } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { ipfsPortOf } from '../../../peer-kit/src/ipfs/index.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { completeFake } from '../../../replica/test/support/connector.ts'
-import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { World } from '../support/world.ts'
 
 const [a, b, data] = [cidOf('a'), cidOf('b'), Buffer.from('a')]

@@ -1,6 +1,6 @@
 import { pinOf } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
 
 it('a follower keeps the condition of a write for a leader that it has not identified', async () => {

@@ -1,9 +1,8 @@
 import { type CidText, nanosOf, type PeerId, pinOf, TrackerStatus } from '@cluster/interface'
+import type { ClusterSettings } from '@cluster/peer-kit'
+import { purgeHere } from '@cluster/replica/harness'
+import { addOptions, cidOf, collect, file, upload } from '@cluster/testkit'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import type { ClusterSettings } from '../../../peer-kit/src/settings/cluster.ts'
-import { purgeHere } from '../../../replica/src/history/purge.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { Closest } from '../../src/placement/closest.ts'
 import { PEERS, peerIdAt, World } from '../support/world.ts'
 

@@ -1,7 +1,6 @@
 import { ClusterError, type PeerId, pinOf } from '@cluster/interface'
-import { settle } from '@cluster/testkit'
+import { cidOf, settle } from '@cluster/testkit'
 import { afterEach, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]

@@ -1,11 +1,11 @@
 import { isClusterError } from '@cluster/interface'
 import { MemoryNetwork } from '@cluster/raft'
+import { cidOf, FakeIpfs } from '@cluster/testkit'
+import { run } from '@cluster/testkit/harness'
 import { expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 import { createPeer } from '../../src/index.ts'
 import { MemoryConsensus } from '../support/memory-consensus.ts'
-import { run, virtualPeer } from '../support/virtual-peer.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 import { PEERS } from '../support/world.ts'
 
 const [self, other] = PEERS

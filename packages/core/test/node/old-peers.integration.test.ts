@@ -1,9 +1,8 @@
 import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pinOf } from '@cluster/interface'
-import { eventually } from '@cluster/testkit'
+import { cidOf, eventually } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
 
 const RECORDS = 'raft/peer-releases.json'

@@ -1,7 +1,6 @@
 import { nanosOf, pinOf } from '@cluster/interface'
+import { addOptions, cidOf, upload } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { addOptions, upload } from '../../../replica/test/support/uploads.ts'
 import { PEERS, World } from '../support/world.ts'
 
 let world: World

@@ -1,6 +1,7 @@
+import { run } from '@cluster/testkit/harness'
 import { expect, it } from 'vitest'
 import type { PeerOptions } from '../../src/index.ts'
-import { run, virtualPeer } from '../support/virtual-peer.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 it("a program's store for admin states carries a pause of moves to its next peer", async () => {
   let saved: Parameters<NonNullable<PeerOptions['adminStates']>['write']>[0] = []

@@ -1,7 +1,7 @@
+import { Group } from '@cluster/consensus-raft/harness'
 import { isClusterError, pinOf } from '@cluster/interface'
+import { cidOf } from '@cluster/pinset/harness'
 import { expect, test } from 'vitest'
-import { cidOf } from '../../../consensus-raft/test/commands.ts'
-import { Group } from '../../../consensus-raft/test/session/group.ts'
 import { GatedState } from '../../src/node/gated-state.ts'
 import { ReadGate } from '../../src/node/read-gate.ts'
 

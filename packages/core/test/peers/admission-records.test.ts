@@ -1,10 +1,9 @@
 import { backupTrailerOf, ClusterError, pinOf } from '@cluster/interface'
 import { ADMISSIONS_MAX } from '@cluster/peer-kit/rpc'
 import { isBackupText, withTrailer } from '@cluster/runtime/backup'
-import { MemoryLogger } from '@cluster/testkit'
+import { cidOf, MemoryLogger } from '@cluster/testkit'
 import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { AdmissionRecords } from '../../src/membership/peers/admission-records.ts'
 import { PEERS, World } from '../support/world.ts'
 

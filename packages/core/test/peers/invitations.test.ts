@@ -1,7 +1,7 @@
 import { ClusterError, type Invitation, type PeerId } from '@cluster/interface'
+import { amongMembers } from '@cluster/peer-kit/harness'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { amongMembers } from '../../../replica/test/support/policy.ts'
 import { InvitationService } from '../../src/membership/peers/invitations.ts'
 
 const INVITATION: Invitation = { id: 'a1', peer: 'inviter', state: 'open', expiresAt: 1, uses: 1, usedBy: [] }

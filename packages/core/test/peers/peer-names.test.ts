@@ -1,9 +1,9 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { amongMembers } from '@cluster/peer-kit/harness'
 import { jsonFilesIn } from '@cluster/runtime/files'
 import { expect, it, onTestFinished } from 'vitest'
-import { amongMembers } from '../../../replica/test/support/policy.ts'
 import { PeerNames, type PeerNamesDeps, storedPeerNames } from '../../src/membership/peers/peer-names.ts'
 import { PEERS, World } from '../support/world.ts'
 

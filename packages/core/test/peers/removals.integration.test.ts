@@ -1,8 +1,7 @@
+import { account } from '@cluster/account-service/harness'
 import { PinKey, PinType } from '@cluster/interface'
-import { eventually } from '@cluster/testkit'
+import { addOptions, eventually, flat, once } from '@cluster/testkit'
 import { beforeEach, expect, it } from 'vitest'
-import { addOptions } from '../../../replica/test/support/uploads.ts'
-import { account, flat, once } from '../accounts/support.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
 
 const REFUSED = { code: 'JOIN_REFUSED', fix: expect.stringMatching(/peers invite.*daemon --join/) }

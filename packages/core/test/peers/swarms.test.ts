@@ -1,8 +1,8 @@
 import type { Metric, MultiaddrText } from '@cluster/interface'
+import { completeFake } from '@cluster/peer-kit/harness'
 import { Workers } from '@cluster/runtime'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { completeFake } from '../../../replica/test/support/connector.ts'
 import { encodePing } from '../../src/membership/peers/identity.ts'
 import { SwarmLinks, type SwarmLinksDeps } from '../../src/membership/peers/swarms.ts'
 

@@ -1,7 +1,6 @@
 import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
+import { addOptions, cidOf, collect, file, upload } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { stateOfStatus } from '../../src/holdings/report.ts'
 import { PEERS, World } from '../support/world.ts'
 

@@ -1,6 +1,6 @@
 import { ClusterError, pinOf } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { assessDeparture } from '../../src/placement/reconciler/departure.ts'
 import {
   allocatedTo,

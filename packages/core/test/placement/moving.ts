@@ -1,6 +1,6 @@
 import { type PeerId, pinOf } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { expect, onTestFinished, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, World, type WorldOptions } from '../support/world.ts'
 
 export const MB = 1_000_000

@@ -1,9 +1,10 @@
+import { ALL, account } from '@cluster/account-service/harness'
 import type { PeerId } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
+import { now, pass, run } from '@cluster/testkit/harness'
 import { describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { ALL, account } from '../accounts/support.ts'
 import { a, first, MINUTE, pin, second, start, third, world } from '../holdings/support.ts'
-import { now, pass, run, virtualPeer } from '../support/virtual-peer.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 import { PEERS } from '../support/world.ts'
 
 const planOf = (...peers: PeerId[]) => world.run(world.first.cluster.removalPlan(peers))

@@ -1,6 +1,6 @@
 import { type BulkLine, type PeerId, pinOf } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { afterEach, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, peerIdAt, World } from '../support/world.ts'
 
 const [A, B, C, D] = PEERS

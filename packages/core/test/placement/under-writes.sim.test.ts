@@ -1,7 +1,7 @@
 import { type PeerId, pinOf } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
+import { cidOf } from '@cluster/testkit'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { actAsGo } from '../support/act-as.ts'
 import { PEERS, type Peer, World } from '../support/world.ts'
 

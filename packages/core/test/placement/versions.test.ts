@@ -1,8 +1,7 @@
 import type { IpfsConnector, Operations, PeerId } from '@cluster/interface'
+import { DagIpfs, noise } from '@cluster/replica/harness'
+import { addOptions, collect, file, upload } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
-import { noise } from '../../../replica/test/capacity/dags.ts'
-import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
-import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
 import { InFlight } from '../../src/placement/allocator/in-flight.ts'
 import { Peers } from '../history/peers.ts'
 

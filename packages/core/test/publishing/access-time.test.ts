@@ -1,11 +1,11 @@
+import { account, reaches } from '@cluster/account-service/harness'
 import { keyOf } from '@cluster/connector-kit'
 import { nanosOf, PinKey, pinOf, publishedMark } from '@cluster/interface'
+import { blocks, DagIpfs, leaf } from '@cluster/replica/harness'
 import { MemoryFiles } from '@cluster/testkit'
+import { clockOffBy, now, pass, run } from '@cluster/testkit/harness'
 import { expect, it } from 'vitest'
-import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
-import { account } from '../accounts/support.ts'
-import { blocks, leaf } from '../support/dags.ts'
-import { clockOffBy, now, pass, reaches, run, virtualPeer } from '../support/virtual-peer.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const MINUTE = 60_000
 const DAY = 1_440 * MINUTE

@@ -1,8 +1,9 @@
+import { ALL, account } from '@cluster/account-service/harness'
 import { pinOf } from '@cluster/interface'
+import { isBackupChunk } from '@cluster/publishing/harness'
+import { blocks, leaf, node } from '@cluster/replica/harness'
 import { expect, it } from 'vitest'
-import { isBackupChunk } from '../../../publishing/src/check/backups.ts'
-import { ALL, account, backupOf } from '../accounts/support.ts'
-import { blocks, leaf, node } from '../support/dags.ts'
+import { backupOf } from '../accounts/support.ts'
 import { virtualPeer } from '../support/virtual-peer.ts'
 
 it('recognizes the last chunk of a backup at any offset, also in a UnixFS leaf', async () => {

@@ -1,7 +1,9 @@
+import { account } from '@cluster/account-service/harness'
+import { FakeIpfs } from '@cluster/testkit'
+import { until } from '@cluster/testkit/harness'
 import { expect, it } from 'vitest'
-import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
-import { account, backupOf } from '../accounts/support.ts'
-import { until, virtualPeer } from '../support/virtual-peer.ts'
+import { backupOf } from '../accounts/support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 it('a peer announces its uploads, but neither its own backup nor what is taken down', async () => {
   const announced: string[] = []

@@ -1,3 +1,4 @@
+import { ALL, account, reaches } from '@cluster/account-service/harness'
 import { keyOf } from '@cluster/connector-kit'
 import {
   type AccountView,
@@ -9,15 +10,13 @@ import {
   storedPinJson,
 } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
+import { blocks, DagIpfs, directory, leaf, shard } from '@cluster/replica/harness'
 import { withTrailer } from '@cluster/runtime/backup'
+import { addOptions, cidOf, flat, once } from '@cluster/testkit'
+import { run } from '@cluster/testkit/harness'
 import type { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
-import { addOptions } from '../../../replica/test/support/uploads.ts'
-import { ALL, account, flat, once } from '../accounts/support.ts'
-import { blocks, directory, leaf, shard } from '../support/dags.ts'
-import { reaches, run, virtualPeer } from '../support/virtual-peer.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const page = leaf('page')
 const plain = directory(['.well-known', directory(['a', page])], ['index.html', page])

@@ -1,12 +1,12 @@
+import { account, ROOT, reaches } from '@cluster/account-service/harness'
 import { keyOf } from '@cluster/connector-kit'
 import { type AccountView, PinKey, pinOf, publishedMark, type SiteAddress, type WantedPin } from '@cluster/interface'
+import { blocks, DagIpfs, directory, leaf } from '@cluster/replica/harness'
+import { addOptions, collect, file, flat, upload } from '@cluster/testkit'
+import { now, pass, run, until } from '@cluster/testkit/harness'
 import type { CID } from 'multiformats/cid'
 import { describe, expect, it } from 'vitest'
-import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
-import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
-import { account, flat, ROOT } from '../accounts/support.ts'
-import { blocks, directory, leaf } from '../support/dags.ts'
-import { now, pass, reaches, run, until, virtualPeer } from '../support/virtual-peer.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const page = leaf('page')
 const root = directory(['index.html', page])

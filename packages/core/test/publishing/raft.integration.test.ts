@@ -1,12 +1,12 @@
 import { readdirSync } from 'node:fs'
+import { account } from '@cluster/account-service/harness'
 import { keyOf } from '@cluster/connector-kit'
 import { type GatewaySource, PinKey, pinOf } from '@cluster/interface'
-import { eventually } from '@cluster/testkit'
+import { blocks, DagIpfs, directory, leaf } from '@cluster/replica/harness'
+import { eventually, once } from '@cluster/testkit'
 import type { CID } from 'multiformats/cid'
 import { expect, it } from 'vitest'
-import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
-import { account, once, onePeer } from '../accounts/support.ts'
-import { blocks, directory, leaf } from '../support/dags.ts'
+import { onePeer } from '../accounts/support.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
 
 const page = leaf('page')

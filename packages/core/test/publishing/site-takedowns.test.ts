@@ -1,7 +1,8 @@
+import { ALL, account, reaches } from '@cluster/account-service/harness'
 import { ADMIN_ACCOUNT, addOptionsOf } from '@cluster/interface'
+import { once } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { ALL, account, once } from '../accounts/support.ts'
-import { reaches, virtualPeer } from '../support/virtual-peer.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const [WWW, OTHER] = ['/ipns/www.example.org', '/ipns/other.example.org']
 

@@ -1,3 +1,4 @@
+import { ALL, account, ROOT } from '@cluster/account-service/harness'
 import {
   ADMIN_ACCOUNT,
   type ClusterError,
@@ -6,11 +7,10 @@ import {
   type SiteAddress,
   type SiteDetails,
 } from '@cluster/interface'
-import { eventually } from '@cluster/testkit'
+import { recordCid } from '@cluster/publishing'
+import { cidOf, eventually, flat, once } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { recordCid } from '../../../publishing/src/records.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { ALL, account, backupOf, flat, once, onePeer, ROOT, reaches } from '../accounts/support.ts'
+import { backupOf, onePeer, reaches } from '../accounts/support.ts'
 import { LibraryPeer } from '../support/library-peer.ts'
 import { World } from '../support/world.ts'
 

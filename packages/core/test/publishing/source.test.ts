@@ -12,19 +12,17 @@ import {
   withRequesters,
 } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
+import type { PeerClient } from '@cluster/peer-kit/rpc'
+// The peers import this on the first lookup, which must not take virtual time.
+import { BlockIndex } from '@cluster/publishing/harness'
+import { blocks, DagIpfs, directory, file as fileOf, leaf, put } from '@cluster/replica/harness'
 import { NOT_FOUND } from '@cluster/rpc'
 import { pause } from '@cluster/runtime'
-import { settle } from '@cluster/testkit'
+import { addOptions, collect, file, settle, upload } from '@cluster/testkit'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import type { PeerClient } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
-// The peers import this on the first lookup, which must not take virtual time.
-import { BlockIndex } from '../../../publishing/src/blocks/block-index.ts'
-import { DagIpfs } from '../../../replica/test/support/dag-ipfs.ts'
-import { addOptions, collect, file, upload } from '../../../replica/test/support/uploads.ts'
-import { blocks, directory, file as fileOf, leaf, put } from '../support/dags.ts'
 import { World } from '../support/world.ts'
 
 const [a, b] = [leaf('a'), leaf('b')]

@@ -1,10 +1,12 @@
+import { account, cidsOf, ROOT } from '@cluster/account-service/harness'
 import { type ClusterApi, ClusterError, PinType, pinOf } from '@cluster/interface'
+import { cidOf, flat, once } from '@cluster/testkit'
+import { until } from '@cluster/testkit/harness'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { account, backupOf, cidsOf, flat, once, ROOT } from '../accounts/support.ts'
-import { until, virtualPeer } from '../support/virtual-peer.ts'
+import { backupOf } from '../accounts/support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 import { World, type WorldOptions } from '../support/world.ts'
 
 const [a, b, c] = ['a', 'b', 'c'].map(cidOf) as [string, string, string]

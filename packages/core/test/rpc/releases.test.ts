@@ -1,9 +1,8 @@
 import { ClusterError, type PeerId } from '@cluster/interface'
+import { lacking } from '@cluster/peer-kit/harness'
+import { createRemotePeers, goMembers, MemberReleases, type PeerClient, withReleases } from '@cluster/peer-kit/rpc'
 import { MemoryFiles, MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { goMembers, lacking, withReleases } from '../../../peer-kit/src/rpc/fallbacks.ts'
-import { MemberReleases } from '../../../peer-kit/src/rpc/member-releases.ts'
-import { createRemotePeers, type PeerClient } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
 import { Probe } from '../../src/holdings/probe.ts'
 
 const GO = { 'PinTracker.Status': { status: 0 } }

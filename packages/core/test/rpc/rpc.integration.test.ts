@@ -1,5 +1,11 @@
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
+import {
+  decodeLogStatus,
+  encodeLogStatus,
+  type LogStatusHandler,
+  type RequestLogStatus,
+} from '@cluster/consensus-raft/harness'
 import type { LogOptions, PeerAnswers, PeerOverview } from '@cluster/interface'
 import {
   type Block,
@@ -15,6 +21,22 @@ import {
   type VerifyOptions,
 } from '@cluster/interface'
 import type { LocalExplanation } from '@cluster/interface/api'
+import type { UploadRoots } from '@cluster/peer-kit/harness'
+import type {
+  AgedMetric,
+  BatchMessage,
+  BeginUpload,
+  CompleteDags,
+  HistoryRequest,
+  LocalPeer,
+  MetricWatch,
+  RemotePeers,
+  ReportChunk,
+  ReportRequest,
+  SmallUpload,
+} from '@cluster/peer-kit/rpc'
+import { createRemotePeers, peerHandlers, peerMethods } from '@cluster/peer-kit/rpc'
+import { cidOf, PEERS } from '@cluster/pinset/harness'
 import type { LogStatus } from '@cluster/raft'
 import { CLUSTER_RPC_PROTOCOL, RpcClient, RpcServer, streamOpener } from '@cluster/rpc'
 import { MemoryLogger, systemClock } from '@cluster/testkit'
@@ -22,27 +44,6 @@ import type { Libp2p } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
-import {
-  decodeLogStatus,
-  encodeLogStatus,
-  type LogStatusHandler,
-  type RequestLogStatus,
-} from '../../../consensus-raft/src/membership/log-status.ts'
-import type { HistoryRequest } from '../../../peer-kit/src/rpc/history.ts'
-import { peerMethods } from '../../../peer-kit/src/rpc/methods.ts'
-import type { AgedMetric, MetricWatch } from '../../../peer-kit/src/rpc/metric-table.ts'
-import type { LocalPeer, RemotePeers } from '../../../peer-kit/src/rpc/remote-peers.ts'
-import type { ReportChunk, ReportRequest } from '../../../peer-kit/src/rpc/replica-report.ts'
-import { peerHandlers } from '../../../peer-kit/src/rpc/rpc-handlers.ts'
-import { createRemotePeers } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
-import type {
-  BatchMessage,
-  BeginUpload,
-  CompleteDags,
-  SmallUpload,
-  UploadRoots,
-} from '../../../peer-kit/src/rpc/uploads.ts'
-import { cidOf, PEERS } from '../../../pinset/test/samples.ts'
 
 const info = (id: PeerId): PeerInfo => ({
   id,

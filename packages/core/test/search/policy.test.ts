@@ -1,3 +1,4 @@
+import { ALL, account, ROOT, reaches } from '@cluster/account-service/harness'
 import {
   defaultPinOptions,
   type Operations,
@@ -8,12 +9,11 @@ import {
   type ResolveNameOptions,
   SCOPES,
 } from '@cluster/interface'
+import { addOptions, cidOf, FakeIpfs, flat, once } from '@cluster/testkit'
+import { until } from '@cluster/testkit/harness'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
-import { addOptions } from '../../../replica/test/support/uploads.ts'
-import { ALL, account, backupOf, flat, once, ROOT } from '../accounts/support.ts'
-import { reaches, until, virtualPeer } from '../support/virtual-peer.ts'
+import { backupOf } from '../accounts/support.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]
 

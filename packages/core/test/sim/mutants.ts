@@ -1,3 +1,5 @@
+/** Other packages import this as `@cluster/core/harness/mutants`. It must load no source file, since it patches them. */
+
 import { readFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'
 import type { Invariant } from './environment.ts'

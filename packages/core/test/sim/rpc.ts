@@ -1,10 +1,10 @@
 import { ClusterError, type PeerId } from '@cluster/interface'
 import type { Codec } from '@cluster/msgpack'
+import type { PeerClient } from '@cluster/peer-kit/rpc'
+import { peerMethods } from '@cluster/peer-kit/rpc'
 import type { CallContext, CallOptions, Method } from '@cluster/rpc'
+import { failureOf, remoteError } from '@cluster/rpc/harness'
 import { pause } from '@cluster/runtime'
-import { peerMethods } from '../../../peer-kit/src/rpc/methods.ts'
-import type { PeerClient } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
-import { failureOf, remoteError } from '../../../rpc/src/remote-error.ts'
 import type { Connection, Endpoint, Mishap, Network } from './network.ts'
 
 /**

@@ -1,7 +1,7 @@
 import type { AbortOptions, AddedOutput, AddOptions, Operations, UploadPart } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
+import { addOptions, collect, pieces, upload } from '@cluster/testkit'
 import { CarBufferWriter } from '@ipld/car'
-import { addOptions, collect, pieces, upload } from '../../../replica/test/support/uploads.ts'
 import { CHUNK_BYTES, type Dag } from './dag.ts'
 
 export const UPLOAD_KINDS = ['plain', 'local', 'car', 'sharded', 'incremental'] as const

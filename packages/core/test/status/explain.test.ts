@@ -1,7 +1,6 @@
 import { ClusterError, IpfsPinStatus, type PeerExplanation, pinOf, TrackerStatus } from '@cluster/interface'
-import { settle } from '@cluster/testkit'
+import { cidOf, settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const a = cidOf('a')

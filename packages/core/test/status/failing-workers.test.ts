@@ -1,7 +1,6 @@
 import { ClusterError, pinOf } from '@cluster/interface'
-import { MemoryFiles } from '@cluster/testkit'
+import { cidOf, MemoryFiles } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const MINUTE = 60_000

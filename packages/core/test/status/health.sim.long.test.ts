@@ -1,6 +1,6 @@
 import { pinOf } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
 it('the count is exact for more unhealthy pins than are kept in memory', async () => {

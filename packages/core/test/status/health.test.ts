@@ -1,7 +1,7 @@
 import { type PinListOptions, PinType, pinOf } from '@cluster/interface'
+import { compareCids } from '@cluster/pinset/harness'
+import { cidOf } from '@cluster/testkit'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { compareCids } from '../../../replica/test/support/memory-state.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]

@@ -1,9 +1,8 @@
 import { ClusterError, type Pin, PinType, pinOf } from '@cluster/interface'
 import { healthVerdictOf, withReplicaCount } from '@cluster/interface/health'
 import { pause } from '@cluster/runtime'
+import { cidOf, collect } from '@cluster/testkit'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { collect } from '../../../replica/test/support/uploads.ts'
 import { YOUNG_MS } from '../../src/status/new-pins.ts'
 import { PEERS, World } from '../support/world.ts'
 

@@ -1,7 +1,6 @@
 import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
-import { eventually, settle } from '@cluster/testkit'
+import { cidOf, eventually, settle } from '@cluster/testkit'
 import { afterEach, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
 let world: World

@@ -1,6 +1,6 @@
 import { pinOf, TrackerStatus } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const [old, next] = [cidOf('old'), cidOf('next')]

@@ -7,9 +7,8 @@ import {
   type SearchReport,
   TrackerStatus,
 } from '@cluster/interface'
-import { settle } from '@cluster/testkit'
+import { cidOf, settle } from '@cluster/testkit'
 import { afterEach, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
 const cid = cidOf('nowhere')

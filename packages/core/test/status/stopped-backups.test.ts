@@ -1,9 +1,10 @@
+import { ALL, account, ROOT } from '@cluster/account-service/harness'
 import { type AddOptions, type AddSource, type Operations, PinKey } from '@cluster/interface'
+import { addOptions, once } from '@cluster/testkit'
+import { clockOffBy, pass, run } from '@cluster/testkit/harness'
 import { expect, it } from 'vitest'
-import { addOptions } from '../../../replica/test/support/uploads.ts'
-import { ALL, account, once, ROOT } from '../accounts/support.ts'
 import { Peers } from '../history/peers.ts'
-import { clockOffBy, pass, run, virtualPeer } from '../support/virtual-peer.ts'
+import { virtualPeer } from '../support/virtual-peer.ts'
 
 const DAY = 86_400_000
 

@@ -1,8 +1,8 @@
 import { type PeerId, pinOf } from '@cluster/interface'
 import { failureToleranceOf } from '@cluster/interface/health'
 import { pause } from '@cluster/runtime'
+import { cidOf } from '@cluster/testkit'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
 import { RECHECK_MS } from '../../src/status/edited-pins.ts'
 import { PEERS, World } from '../support/world.ts'
 

@@ -1,4 +1,4 @@
-import { lacking } from '../../../peer-kit/src/rpc/fallbacks.ts'
+import { lacking } from '@cluster/peer-kit/harness'
 import type { Peer, World } from './world.ts'
 
 /** Makes the other peers take `peer` for a Go peer. */

@@ -1,7 +1,8 @@
+import { put } from '@cluster/replica/harness'
 import { CarBufferReader } from '@ipld/car/buffer-reader'
 import * as dagCbor from '@ipld/dag-cbor'
 import type { CID } from 'multiformats/cid'
-import { bytesOf, put } from './dags.ts'
+import { bytesOf } from './dags.ts'
 
 /** Returns the top of `depth` nodes, each of which `above` builds on the one before. */
 export function chain(depth: number, bottom: CID, above: (below: CID, level: number) => CID): CID {

@@ -1,12 +1,9 @@
 import { type Clock, ClusterError } from '@cluster/interface'
+import { BlockReader, blocks } from '@cluster/replica/harness'
 import { systemClock } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
-import { BlockReader } from '../../../replica/src/blocks/read/reader.ts'
-import { blocks } from '../../../replica/test/support/dags.ts'
 import { dagAt } from '../../src/content/files.ts'
 import { Downloads } from '../../src/holds/downloads.ts'
-
-export * from '../../../replica/test/support/dags.ts'
 
 export const counts = { reads: 0 }
 

@@ -1,7 +1,7 @@
 import { createCipheriv, createHash } from 'node:crypto'
 import { createImporter } from '@cluster/importer'
 import type { Block } from '@cluster/interface'
-import { addOptions, file, upload } from '../../../replica/test/support/uploads.ts'
+import { addOptions, file, upload } from '@cluster/testkit'
 
 export const MIB = 1024 * 1024
 /** More than the inner nodes of a DAG and the nodes of its lease. */

@@ -10,10 +10,10 @@ import {
   type WriteOptions,
 } from '@cluster/interface'
 import { encodePinRecord, pinWrite } from '@cluster/pinset'
+import { MemoryState } from '@cluster/pinset/harness'
 import { quorumRefusal } from '@cluster/raft'
 import { unlessAborted } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
-import { MemoryState } from '../../../replica/test/support/memory-state.ts'
 
 export interface ProviderOptions {
   /** The optional capabilities to leave out. */

@@ -1,12 +1,6 @@
-import { pinNeedsOf } from '../../../account-service/src/index.ts'
-import {
-  trackerOf as bareTrackerOf,
-  type TestTracker,
-  type TrackerOptions,
-} from '../../../replica/test/support/tracker.ts'
+import { pinNeedsOf } from '@cluster/account-service'
+import { trackerOf as bareTrackerOf, type TestTracker, type TrackerOptions } from '@cluster/replica/harness'
 import { HoldRegistry, type PinHoldsDeps, pinHolds, ReplicaRetention } from '../../src/holds/index.ts'
-
-export { NO_GRACE, type TestTracker } from '../../../replica/test/support/tracker.ts'
 
 /** A tracker that unpins by core's holds. By default, every handover is confirmed. */
 export function trackerOf({

@@ -1,8 +1,8 @@
 import { pinOf } from '@cluster/interface'
+import type { PeerClient } from '@cluster/peer-kit/rpc'
+import { peerMethods } from '@cluster/peer-kit/rpc'
 import type { Method } from '@cluster/rpc'
-import { peerMethods } from '../../../peer-kit/src/rpc/methods.ts'
-import type { PeerClient } from '../../../peer-kit/src/rpc/rpc-remote-peers.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
+import { cidOf } from '@cluster/testkit'
 import { peerIdAt, World } from './world.ts'
 
 /** The RPCs of all peers together, except for metrics. `bytes` are the encoded arguments and replies, unframed. */

@@ -1,12 +1,11 @@
 import { type CidText, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
+import { formatOperation } from '@cluster/peer-kit'
+import { MemoryState } from '@cluster/pinset/harness'
 import { defaultTrackerConfig, MemoryLedger, type TrackerConfig } from '@cluster/replica'
-import { settle, VirtualClock } from '@cluster/testkit'
+import { NO_GRACE, type TestTracker } from '@cluster/replica/harness'
+import { BatchingIpfs, cidOf, settle, VirtualClock } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { formatOperation } from '../../../peer-kit/src/operation.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { BatchingIpfs } from '../../../replica/test/support/fake-ipfs.ts'
-import { MemoryState } from '../../../replica/test/support/memory-state.ts'
-import { NO_GRACE, type TestTracker, trackerOf } from '../support/tracker.ts'
+import { trackerOf } from '../support/tracker.ts'
 
 const tagOf = (command: string) => formatOperation({ id: '0123456789ab', command, user: '', time: 0, hasGrace: true })
 const operation = tagOf('bulk')

@@ -1,5 +1,5 @@
+import { Site } from '@cluster/replica/harness'
 import { expect, it } from 'vitest'
-import { Site } from '../../../replica/test/support/site.ts'
 import { trackerOf } from '../support/tracker.ts'
 
 it('does not repeat a pin that completed while the startup comparison was reading the pinset', async () => {

@@ -1,6 +1,6 @@
 import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
+import { PIN_TIMEOUT_MS, Site } from '@cluster/replica/harness'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { PIN_TIMEOUT_MS, Site } from '../../../replica/test/support/site.ts'
 import { trackerOf } from '../support/tracker.ts'
 
 let site: Site

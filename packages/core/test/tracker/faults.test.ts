@@ -1,11 +1,10 @@
 import { ClusterError, isAllocatedTo, type PinInfo, pinOf, TrackerStatus } from '@cluster/interface'
+import { type Change, MemoryState } from '@cluster/pinset/harness'
 import { defaultTrackerConfig, MemoryLedger } from '@cluster/replica'
-import { SeededRandom, settle, VirtualClock } from '@cluster/testkit'
+import type { TestTracker } from '@cluster/replica/harness'
+import { BatchingIpfs, cidOf, FakeIpfs, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { BatchingIpfs, FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
-import { type Change, MemoryState } from '../../../replica/test/support/memory-state.ts'
-import { type TestTracker, trackerOf } from '../support/tracker.ts'
+import { trackerOf } from '../support/tracker.ts'
 
 const CIDS = Array.from({ length: 12 }, (_, i) => cidOf(`cid ${i}`))
 const BY_HAND = cidOf('pinned by hand')

@@ -1,6 +1,6 @@
 import { IpfsPinStatus, pinOf } from '@cluster/interface'
+import { Site } from '@cluster/replica/harness'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { Site } from '../../../replica/test/support/site.ts'
 import { trackerOf } from '../support/tracker.ts'
 
 let site: Site

@@ -1,12 +1,11 @@
 import { ClusterError, IpfsPinStatus, type PinInfo, PinType, pinOf, TrackerStatus } from '@cluster/interface'
+import { MemoryState } from '@cluster/pinset/harness'
 import { defaultTrackerConfig, MemoryLedger, type TrackerConfig } from '@cluster/replica'
-import { eventually, MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
+import type { TestTracker } from '@cluster/replica/harness'
+import { FRONT_MAX } from '@cluster/replica/harness'
+import { BatchingIpfs, cidOf, eventually, FakeIpfs, MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { FRONT_MAX } from '../../../replica/src/tracker/fair-queue.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { BatchingIpfs, FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
-import { MemoryState } from '../../../replica/test/support/memory-state.ts'
-import { type TestTracker, trackerOf } from '../support/tracker.ts'
+import { trackerOf } from '../support/tracker.ts'
 
 const SELF = 'self'
 const a = cidOf('a')

@@ -1,11 +1,10 @@
 import { ClusterError, pinOf, STATUS_NAMES } from '@cluster/interface'
+import { MemoryState } from '@cluster/pinset/harness'
 import { MemoryLedger } from '@cluster/replica'
-import { settle, VirtualClock } from '@cluster/testkit'
+import type { TestTracker } from '@cluster/replica/harness'
+import { cidOf, FakeIpfs, settle, VirtualClock } from '@cluster/testkit'
 import { expect, test } from 'vitest'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
-import { MemoryState } from '../../../replica/test/support/memory-state.ts'
-import { type TestTracker, trackerOf } from '../support/tracker.ts'
+import { trackerOf } from '../support/tracker.ts'
 
 /**
  * Each line is a step and the expected result. `a pinned` is the status that the tracker reports, and `ipfs: a b` lists

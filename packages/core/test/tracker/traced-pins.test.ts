@@ -1,14 +1,12 @@
 import { encodeLogOp, PinState } from '@cluster/consensus-raft'
+import { withTraces } from '@cluster/consensus-raft/harness'
 import { type CidText, type Pin, pinOf, type Tracing } from '@cluster/interface'
+import { completeFake } from '@cluster/peer-kit/harness'
 import { memoryStores } from '@cluster/pinset'
+import { TracedPins } from '@cluster/replica'
 import { silentLogger } from '@cluster/runtime'
-import { VirtualClock } from '@cluster/testkit'
+import { cidOf, FakeIpfs, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { withTraces } from '../../../consensus-raft/src/log/traces.ts'
-import { TracedPins } from '../../../replica/src/tracker/traced-pins.ts'
-import { cidOf } from '../../../replica/test/support/cids.ts'
-import { completeFake } from '../../../replica/test/support/connector.ts'
-import { FakeIpfs } from '../../../replica/test/support/fake-ipfs.ts'
 
 const trace = (n: number) => `00-${String(n).padStart(32, '0')}-0000000000000001-01`
 

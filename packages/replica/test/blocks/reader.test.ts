@@ -1,8 +1,8 @@
 import { type BlockRun, ClusterError, pinOf } from '@cluster/interface'
+import { completeFake } from '@cluster/peer-kit/harness'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { BlockReader } from '../../src/blocks/read/reader.ts'
-import { completeFake } from '../support/connector.ts'
 import { leaf } from '../support/dags.ts'
 
 const [cid, data] = [leaf('a'), Buffer.from('a')]

@@ -2,11 +2,11 @@ import { mkdtemp, rm, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseCid } from '@cluster/interface/forms'
+import { completeFake } from '@cluster/peer-kit/harness'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { VerifiedBlocks } from '../../src/blocks/verified.ts'
 import { verifiedFile } from '../../src/blocks/verified-file.ts'
-import { completeFake } from '../support/connector.ts'
 
 const CID = 'QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn'
 const DAY = 86_400_000

@@ -1,7 +1,7 @@
 import { createCipheriv, createHash } from 'node:crypto'
 import { createImporter } from '@cluster/importer'
 import type { AddSource, CidText } from '@cluster/interface'
-import { addOptions, upload } from '../support/uploads.ts'
+import { addOptions, upload } from '@cluster/testkit'
 
 /** Deterministic random bytes without repeated blocks. */
 export const noise = (seed: string, bytes: number): Buffer =>

@@ -1,11 +1,9 @@
 import { type AbortOptions, pinOf } from '@cluster/interface'
+import { completeFake } from '@cluster/peer-kit/harness'
 import { unlessAborted } from '@cluster/runtime'
-import { VirtualClock } from '@cluster/testkit'
+import { FakeIpfs, file, VirtualClock } from '@cluster/testkit'
 import { expect, it, vi } from 'vitest'
 import { SpaceGuard } from '../../src/capacity/space-guard.ts'
-import { completeFake } from '../support/connector.ts'
-import { FakeIpfs } from '../support/fake-ipfs.ts'
-import { file } from '../support/uploads.ts'
 import { dagOf, noise } from './dags.ts'
 
 it('stops a download at the reserve while its size check waits for a block', async () => {

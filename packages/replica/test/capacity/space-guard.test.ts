@@ -11,16 +11,13 @@ import {
   type PinCallOptions,
   pinOf,
 } from '@cluster/interface'
+import { completeFake } from '@cluster/peer-kit/harness'
 import { pause, Workers, withMethods } from '@cluster/runtime'
-import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
+import { cidOf, FakeIpfs, file, MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Capacity, type CapacityDeps } from '../../src/capacity/capacity.ts'
 import { pendingCollectionFile } from '../../src/capacity/pending-collection.ts'
 import { Reclaimer, type ReclaimerDeps } from '../../src/capacity/reclaimer.ts'
-import { cidOf } from '../support/cids.ts'
-import { completeFake } from '../support/connector.ts'
-import { FakeIpfs } from '../support/fake-ipfs.ts'
-import { file } from '../support/uploads.ts'
 import { type Dag, dagOf, noise } from './dags.ts'
 
 const DISK = 240_000

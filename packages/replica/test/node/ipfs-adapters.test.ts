@@ -1,9 +1,8 @@
 import { type IpfsConnector, pinOf } from '@cluster/interface'
+import { ipfsPortOf } from '@cluster/peer-kit/ipfs'
+import { cidOf, FakeIpfs } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
-import { ipfsPortOf } from '../../../peer-kit/src/ipfs/index.ts'
 import { spaceOf } from '../../src/capacity/space.ts'
-import { cidOf } from '../support/cids.ts'
-import { FakeIpfs } from '../support/fake-ipfs.ts'
 
 const a = cidOf('a')
 const ownerOf = async () => 'user' as const

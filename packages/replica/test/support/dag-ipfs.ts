@@ -2,8 +2,8 @@ import { isDataOf, keyOf, linksOf } from '@cluster/connector-kit'
 import { ClusterError, type IpfsConnector, IpfsPinStatus } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
 import { unlessAborted } from '@cluster/runtime'
+import type { FakeIpfs } from '@cluster/testkit'
 import type { CID } from 'multiformats/cid'
-import type { FakeIpfs } from './fake-ipfs.ts'
 
 /** The key that each buffer has been found to match. Hashing every block on every walk would dominate the tests. */
 const verified = new WeakMap<Uint8Array, string>()

@@ -1,12 +1,10 @@
 import { type CidText, ClusterError, type Pin, type PinCallOptions, pinOf } from '@cluster/interface'
-import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
-import type { Holding } from '../../../peer-kit/src/rpc/holdings.ts'
+import type { Holding } from '@cluster/peer-kit/rpc'
+import { MemoryState } from '@cluster/pinset/harness'
+import { BatchingIpfs, cidOf, MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { defaultTrackerConfig } from '../../src/tracker/config.ts'
 import type { Sources } from '../../src/tracker/deps.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
-import { cidOf } from './cids.ts'
-import { BatchingIpfs } from './fake-ipfs.ts'
-import { MemoryState } from './memory-state.ts'
 import { type TestTracker, type TrackerOptions, trackerOf } from './tracker.ts'
 
 export const PIN_TIMEOUT_MS = 120_000

@@ -1,5 +1,6 @@
 import { type IpfsConnector, requestersOf } from '@cluster/interface'
 import { pinnedHere } from '@cluster/peer-kit'
+import { completeFake, trackerPolicy } from '@cluster/peer-kit/harness'
 import { MemoryLogger } from '@cluster/testkit'
 import { defaultTrackerConfig } from '../../src/tracker/config.ts'
 import type { GracePeriods, Retention, Sources, TrackerDeps } from '../../src/tracker/deps.ts'
@@ -8,8 +9,6 @@ import type { PinLedger } from '../../src/tracker/ledger-store.ts'
 import { NO_ACCOUNT } from '../../src/tracker/operation.ts'
 import { Operations } from '../../src/tracker/operations.ts'
 import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
-import { completeFake } from './connector.ts'
-import { trackerPolicy } from './policy.ts'
 
 export const NO_GRACE: GracePeriods = {
   isInGracePeriod: () => false,

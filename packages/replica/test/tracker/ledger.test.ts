@@ -1,10 +1,10 @@
 import type { PinOwner } from '@cluster/interface'
+import { completeFake } from '@cluster/peer-kit/harness'
+import { cidOf } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { hadReplica, Ledger } from '../../src/tracker/ledger.ts'
 import { ENTRIES, type LedgerMark, markOf } from '../../src/tracker/ledger-store.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
-import { cidOf } from '../support/cids.ts'
-import { completeFake } from '../support/connector.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]
 

@@ -5,11 +5,10 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { isClusterError } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import { eventually, flips, MemoryLogger, NEEDS_LINUX, SeededRandom, VirtualClock } from '@cluster/testkit'
+import { cidOf, eventually, flips, MemoryLogger, NEEDS_LINUX, SeededRandom, VirtualClock } from '@cluster/testkit'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { LevelLedger } from '../../src/tracker/level-ledger.ts'
-import { cidOf } from '../support/cids.ts'
 
 const [A, B, C] = [cidOf('a'), cidOf('b'), cidOf('c')]
 let root: string

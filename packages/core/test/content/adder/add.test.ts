@@ -1,10 +1,9 @@
 import { buffer } from 'node:stream/consumers'
 import { type AddedOutput, type AddOptions, type AddSource, ClusterError, PinType } from '@cluster/interface'
-import { settle } from '@cluster/testkit'
+import { addOptions, collect, file, pieces, settle, upload } from '@cluster/testkit'
 import { CarWriter } from '@ipld/car'
 import { CID } from 'multiformats/cid'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { addOptions, collect, file, pieces, upload } from '../../../../replica/test/support/uploads.ts'
 import { linkNodes } from '../../../src/content/adder/sharding.ts'
 import { PEERS, World } from '../../support/world.ts'
 

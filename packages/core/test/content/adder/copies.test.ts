@@ -1,6 +1,6 @@
 import { type AddOptions, ClusterError } from '@cluster/interface'
+import { DagIpfs } from '@cluster/replica/harness'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { DagIpfs } from '../../../../replica/test/support/dag-ipfs.ts'
 import { dagOf } from '../../sim/dag.ts'
 import { addDag, UPLOAD_KINDS, type UploadKind } from '../../sim/uploads.ts'
 import { World } from '../../support/world.ts'

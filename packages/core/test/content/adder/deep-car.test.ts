@@ -1,11 +1,11 @@
 import { linksOf } from '@cluster/connector-kit'
 import { pinOf, type UploadPart } from '@cluster/interface'
+import { blocks, directory, leaf, put, shard } from '@cluster/replica/harness'
+import { addOptions, pieces } from '@cluster/testkit'
 import * as CarBufferWriter from '@ipld/car/buffer-writer'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { addOptions, pieces } from '../../../../replica/test/support/uploads.ts'
-import { blocks, directory, leaf, put, shard } from '../../support/dags.ts'
 import { World } from '../../support/world.ts'
 
 const TOO_DEEP = { code: 'BAD_REQUEST', message: expect.stringContaining('more than 1000 levels deep') }

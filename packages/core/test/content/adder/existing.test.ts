@@ -1,3 +1,4 @@
+import { ALL, account, ROOT } from '@cluster/account-service/harness'
 import {
   type AddOptions,
   millisOf,
@@ -8,10 +9,11 @@ import {
   pinOf,
   publishedUntil,
 } from '@cluster/interface'
+import { addOptions, collect, file, flat, once, upload } from '@cluster/testkit'
+import { now, pass, run } from '@cluster/testkit/harness'
 import { describe, expect, it } from 'vitest'
-import { addOptions, collect, file, upload } from '../../../../replica/test/support/uploads.ts'
-import { ALL, account, backupOf, flat, once, ROOT } from '../../accounts/support.ts'
-import { now, pass, run, virtualPeer } from '../../support/virtual-peer.ts'
+import { backupOf } from '../../accounts/support.ts'
+import { virtualPeer } from '../../support/virtual-peer.ts'
 
 const HOUR_MS = 3_600_000
 const inHours = (hours: number) => nanosOf(Math.ceil(now() / 1_000) * 1_000 + hours * HOUR_MS)

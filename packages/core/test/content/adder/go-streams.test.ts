@@ -1,7 +1,7 @@
 import { rawBlock, stream } from '@cluster/connector-kit/testing'
 import { type Block, pinOf } from '@cluster/interface'
+import { DagIpfs } from '@cluster/replica/harness'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { DagIpfs } from '../../../../replica/test/support/dag-ipfs.ts'
 import { PEERS, World } from '../../support/world.ts'
 
 /** A minute, and the next sweep. */

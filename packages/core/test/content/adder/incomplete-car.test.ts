@@ -1,12 +1,12 @@
 import { hasherNamed } from '@cluster/importer'
 import { type AddedOutput, type AddOptions, ClusterError } from '@cluster/interface'
+import { addOptions, pieces } from '@cluster/testkit'
 import * as CarBufferWriter from '@ipld/car/buffer-writer'
 import * as dagCbor from '@ipld/dag-cbor'
 import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { addOptions, pieces } from '../../../../replica/test/support/uploads.ts'
 import { World } from '../../support/world.ts'
 
 type Block = { cid: CID; bytes: Uint8Array }

@@ -1,3 +1,4 @@
+import { account } from '@cluster/account-service/harness'
 import { keyOf } from '@cluster/connector-kit'
 import {
   type AddOptions,
@@ -9,12 +10,9 @@ import {
   type UploadPart,
 } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
-import { settle } from '@cluster/testkit'
+import { DagIpfs, LEASE_MS } from '@cluster/replica/harness'
+import { addOptions, collect, file, settle, upload } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { LEASE_MS } from '../../../../replica/src/blocks/store/leases.ts'
-import { DagIpfs } from '../../../../replica/test/support/dag-ipfs.ts'
-import { addOptions, collect, file, upload } from '../../../../replica/test/support/uploads.ts'
-import { account } from '../../accounts/support.ts'
 import { contentOf, type Dag, dagOf, inMib, MIB, OVERHEAD } from '../../support/large-dags.ts'
 import { virtualPeer } from '../../support/virtual-peer.ts'
 import { PEERS, World } from '../../support/world.ts'

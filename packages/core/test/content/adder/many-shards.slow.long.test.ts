@@ -1,10 +1,10 @@
 import { hasherNamed } from '@cluster/importer'
 import { PinType } from '@cluster/interface'
+import { partsOf } from '@cluster/peer-kit'
+import { addOptions, collect } from '@cluster/testkit'
 import { CarWriter } from '@ipld/car'
 import { CID } from 'multiformats/cid'
 import { expect, it } from 'vitest'
-import { partsOf } from '../../../../peer-kit/src/cluster-dag.ts'
-import { addOptions, collect } from '../../../../replica/test/support/uploads.ts'
 import { World } from '../../support/world.ts'
 
 it('pins and unpins a cluster DAG with more shards than fit into one node', async () => {

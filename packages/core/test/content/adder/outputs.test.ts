@@ -1,5 +1,5 @@
+import { cidOf } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { cidOf } from '../../../../replica/test/support/cids.ts'
 import { Outputs } from '../../../src/content/adder/outputs.ts'
 
 it('holds a bounded number of results, keeps their order, and lets keep-alives pass', async () => {

@@ -1,6 +1,6 @@
 import { type AddOptions, ClusterError, type PeerId, pinOf } from '@cluster/interface'
+import { addOptions, collect, file, upload } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { addOptions, collect, file, upload } from '../../../../replica/test/support/uploads.ts'
 import { PEERS, World } from '../../support/world.ts'
 
 const [A, B, C] = PEERS

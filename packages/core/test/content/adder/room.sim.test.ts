@@ -1,8 +1,8 @@
 import type { AddOptions, AddSource, UploadPart } from '@cluster/interface'
+import { DagIpfs } from '@cluster/replica/harness'
 import { pause } from '@cluster/runtime'
+import { addOptions, collect, file, upload } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { DagIpfs } from '../../../../replica/test/support/dag-ipfs.ts'
-import { addOptions, collect, file, upload } from '../../../../replica/test/support/uploads.ts'
 import { contentOf, type Dag, dagOf, inMib, MIB } from '../../support/large-dags.ts'
 import { PEERS, World } from '../../support/world.ts'
 

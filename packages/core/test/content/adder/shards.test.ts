@@ -1,8 +1,7 @@
 import { type AddedOutput, type AddOptions, PinType } from '@cluster/interface'
-import { settle } from '@cluster/testkit'
+import { partsOf } from '@cluster/peer-kit'
+import { addOptions, collect, file, pieces, settle, upload } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { partsOf } from '../../../../peer-kit/src/cluster-dag.ts'
-import { addOptions, collect, file, pieces, upload } from '../../../../replica/test/support/uploads.ts'
 import { type Peer, World } from '../../support/world.ts'
 
 let world: World

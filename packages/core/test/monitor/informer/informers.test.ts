@@ -1,6 +1,5 @@
-import { MemoryLogger, VirtualClock } from '@cluster/testkit'
+import { FakeIpfs, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { FakeIpfs } from '../../../../replica/test/support/fake-ipfs.ts'
 import { DiskInformer } from '../../../src/membership/monitor/informer/disk.ts'
 import { PinQueueInformer } from '../../../src/membership/monitor/informer/pin-queue.ts'
 import { TagsInformer } from '../../../src/membership/monitor/informer/tags.ts'

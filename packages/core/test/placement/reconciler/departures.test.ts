@@ -1,6 +1,6 @@
 import { ClusterError, type PeerId, pinOf } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { cidOf } from '../../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../../support/world.ts'
 
 const [a, b] = [cidOf('a'), cidOf('b')]

@@ -1,6 +1,6 @@
 import { type PeerId, type PinListOptions, PinType, pinOf } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { cidOf } from '../../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../../support/world.ts'
 
 const GRACE_MS = 120_000

@@ -1,6 +1,6 @@
 import { pinOf } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { afterEach, expect, it } from 'vitest'
-import { cidOf } from '../../../../replica/test/support/cids.ts'
 import { PEERS, World } from '../../support/world.ts'
 
 const cid = cidOf('a')

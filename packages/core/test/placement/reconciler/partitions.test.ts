@@ -1,6 +1,6 @@
 import { type PeerId, pinOf } from '@cluster/interface'
+import { cidOf } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { cidOf } from '../../../../replica/test/support/cids.ts'
 import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../../../src/membership/peers/index.ts'
 import { PEERS, World } from '../../support/world.ts'
 

@@ -1,5 +1,5 @@
 import type { IpfsConnector } from '@cluster/interface'
-import { type GuardedIpfs, type IpfsRemoval, ipfsPortOf } from '../../../peer-kit/src/ipfs/index.ts'
+import { type GuardedIpfs, type IpfsRemoval, ipfsPortOf } from '../../src/ipfs/index.ts'
 
 /** Completes a fake that has only the methods that its test calls. It counts as guarded, since it has no disk to fill. */
 export const completeFake = (fake: Partial<IpfsConnector> = {}): GuardedIpfs & IpfsRemoval => ({

@@ -1,6 +1,6 @@
 import type { CidText, ListOptions, Pin, Pinset, PinsetView, StateChange } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import { encodePinRecord } from '@cluster/pinset'
+import { encodePinRecord } from '../src/pin-record.ts'
 
 /** Compares CIDs in byte order, as the real pinset does. */
 export const compareCids = (a: CidText, b: CidText): number => Buffer.compare(cidToBytes(a), cidToBytes(b))

@@ -1,5 +1,5 @@
 import type { PeerId, PinsetSync } from '@cluster/interface'
-import { ALWAYS_SYNCED, type ConsensusPolicy } from '../../../peer-kit/src/consensus-policy.ts'
+import { ALWAYS_SYNCED, type ConsensusPolicy } from '../../src/consensus-policy.ts'
 
 /** The rules of a cluster with a membership, for a part that is tested without a peer. */
 export const amongMembers = (members: () => readonly PeerId[]) =>
