@@ -1,20 +1,6 @@
 /**
- * A peer's accounts: tokens, quotas, each account's view, and the store of pin requests.
- *
- * @example
- * ```ts
- * import { AccountStore } from '@cluster/account-service'
- *
- * // Without an account log, as in crdt mode, only the built-in account exists.
- * const store = new AccountStore({
- *   consensus: { divergence: () => undefined },
- *   policy: { mayWrite: true },
- *   peerSet: { storagePeers: () => [] },
- *   capacity: { assertStateRoom() {} },
- * })
- * console.log(store.find('admin')?.name) // admin
- * console.log(store.find('alice')) // undefined
- * ```
+ * A part of `@cluster/core`: the accounts of a running peer. `AccountService` checks tokens, serves each account's view
+ * of the API, and turns its calls into commands for the state machine, which is `@cluster/accounts`.
  */
 
 export { CredentialPolicy, type CredentialPolicyDeps, mayLearnOfAccounts } from './credential-policy.ts'

@@ -1,17 +1,6 @@
 /**
- * What the parts of a peer share: the IPFS port, the calls between peers, the consensus policy and the settings.
- *
- * @example
- * ```ts
- * import { ipfsPortOf } from '@cluster/peer-kit/ipfs'
- *
- * // Of these connectors, only the members that tell their kind are shown.
- * const embedded = ipfsPortOf({ isEmbedded: true })
- * const kubo = ipfsPortOf({ ownerOf: async () => 'user' })
- *
- * console.log(embedded.stopsWithPeer(), kubo.stopsWithPeer()) // true false
- * console.log(embedded.mayHaveUnnamedPins(), kubo.mayHaveUnnamedPins()) // false true
- * ```
+ * A part of `@cluster/core`: what its other parts share. This entry has the consensus policy, the settings and the rules
+ * for pins and claims. `./ipfs` has the IPFS port, and `./rpc` the calls between peers.
  */
 
 export { AlertLog } from './alert-log.ts'

@@ -1,19 +1,6 @@
 /**
- * What one peer stores: its pin tracker, blocks, scrubs, free space and undo history.
- *
- * @example
- * ```ts
- * import { pinOf } from '@cluster/interface'
- * import { Ledger, MemoryLedger } from '@cluster/replica'
- *
- * const [ours, theirs] = ['bafkqabtimvwgy3yk', 'bafkqaaa']
- * const ledger = new Ledger(new MemoryLedger())
- * await ledger.pinned(pinOf(ours))
- *
- * const ipfs = { ownerOf: async (cid) => (cid === ours ? 'cluster' : 'user') }
- * console.log(await ledger.ownsPin(ipfs, ours, {})) // true
- * console.log(await ledger.ownsPin(ipfs, theirs, {})) // false
- * ```
+ * A part of `@cluster/core`: what one peer stores. Core builds it in three steps: `createCapacity` for free space,
+ * `createStorage` for the blocks and the pin tracker, and `createUndo` for the history.
  */
 
 export { checkRepository, recordRepository } from './adoption/repository.ts'
