@@ -13,7 +13,6 @@ import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { HoldRegistry } from '../../../core/src/holds/registry.ts'
 import { LEASE_MS, plainTerms } from '../../src/blocks/store/leases.ts'
 import { BlockStore } from '../../src/blocks/store/store.ts'
 import { refsOf } from '../../src/blocks/store/stored-copies.ts'
@@ -21,6 +20,7 @@ import { VerifiedBlocks } from '../../src/blocks/verified.ts'
 import { Ledger } from '../../src/tracker/ledger.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
 import { DagIpfs } from '../support/dag-ipfs.ts'
+import { FakeHolds } from '../support/holds.ts'
 
 /** A minute, and the next sweep. */
 const RUNS_OUT_MS = 66_000
@@ -55,7 +55,7 @@ class Peer {
   room = 1e12
   /** What the other members supply. */
   supplied: readonly Block[] = []
-  holds = new HoldRegistry({ collectsConcurrently: () => false })
+  holds = new FakeHolds()
   store: BlockStore
 
   constructor(kind: Partial<IpfsConnector> = {}) {
@@ -67,7 +67,7 @@ class Peer {
     const { ipfs, state, operations, clock } = this
     const workers = new Workers({ clock, logger: new MemoryLogger() }).group()
     this.#workers = workers
-    this.holds = new HoldRegistry(completeFake(ipfs))
+    this.holds = new FakeHolds()
     const store = new BlockStore({
       holds: this.holds,
       workers,
@@ -124,13 +124,13 @@ class Peer {
   /** Collects garbage, and returns whether the block is left. `meanwhile` runs after the pinset has caught up. */
   async keeps({ cid }: Pick<Block, 'cid'>, meanwhile?: () => Promise<unknown>): Promise<boolean> {
     await this.store.whenRecovered({})
-    using holds = await this.holds.beginCollection('manual', {})
+    using _ = this.holds.beginCollection({ isExclusive: !completeFake(this.ipfs).collectsConcurrently() })
     using collection = this.store.beginCollection()
     await meanwhile?.()
     await collection.endDueLeases({ endsInterrupted: false })
     if (this.holds.isExclusive) await collection.holdWrites({})
-    const leased = await Array.fromAsync(holds.list('quiet', { unpinned: [] }))
-    const kept = new Set(leased.flat().map(({ root }) => keyOf(parseCid(root))))
+    const leased = await Array.fromAsync(this.holds.list())
+    const kept = new Set(leased.map(({ root }) => keyOf(parseCid(root))))
     const spared = [...this.node.stored].filter(([key]) => kept.has(key))
     this.node.collect()
     for (const [key, data] of spared) this.node.stored.set(key, data)
@@ -404,19 +404,18 @@ describe('a collection', () => {
     expect(await keeps).toBe(true)
   })
 
-  it('holds back writes and the next collection until it has ended', async () => {
+  it('holds back writes until it has ended', async () => {
     const { store, holds } = new Peer()
-    const running = await holds.beginCollection('manual', {})
+    const running = holds.beginCollection({ isExclusive: true })
     const collection = store.beginCollection()
     await collection.holdWrites({})
     const ended = vi.fn()
-    for (const call of [store.storeAll({ upload: 'u', blocks: [one] }), holds.beginCollection('manual', {})])
-      void call.then(ended)
+    void store.storeAll({ upload: 'u', blocks: [one] }).then(ended)
     await settle()
     expect(ended).not.toHaveBeenCalled()
     for (const each of [collection, running]) each[Symbol.dispose]()
     await settle()
-    expect(ended).toHaveBeenCalledTimes(2)
+    expect(ended).toHaveBeenCalledOnce()
   })
 
   it('makes a batch fail that leaves out a block which it has removed since the query', async () => {

@@ -3,10 +3,10 @@ import { withTraces } from '@cluster/consensus-raft/harness'
 import { type CidText, type Pin, pinOf, type Tracing } from '@cluster/interface'
 import { completeFake } from '@cluster/peer-kit/harness'
 import { memoryStores } from '@cluster/pinset'
-import { TracedPins } from '@cluster/replica'
 import { silentLogger } from '@cluster/runtime'
 import { cidOf, FakeIpfs, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
+import { TracedPins } from '../../src/tracker/traced-pins.ts'
 
 const trace = (n: number) => `00-${String(n).padStart(32, '0')}-0000000000000001-01`
 

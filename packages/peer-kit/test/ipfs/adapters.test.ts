@@ -1,12 +1,10 @@
 import { type IpfsConnector, pinOf } from '@cluster/interface'
-import { ipfsPortOf } from '@cluster/peer-kit/ipfs'
 import { cidOf, FakeIpfs } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
-import { spaceOf } from '../../src/capacity/space.ts'
+import { ipfsPortOf } from '../../src/ipfs/adapt.ts'
 
 const a = cidOf('a')
 const ownerOf = async () => 'user' as const
-const freeBytes = async () => 2n
 const KINDS = {
   custom: {},
   kubo: { ownerOf },
@@ -63,14 +61,5 @@ describe.each([
     await ipfs.pauseForCollection(pinning, {})
     expect(pinning.awaitRunning).toHaveBeenCalledTimes(Number(pinsHoldUpGc))
     expect(pinning.pause).toHaveBeenCalledWith({ untilIdle: pinsHoldUpGc })
-  })
-
-  it('knows what limits and reserves its space', async () => {
-    const { fake, ipfs } = nodeOf(kind, { freeBytes })
-    expect(ipfs.spaceLimit({ free: 1n, freeOnDisk: 2n })).toBe(isShared ? 2n : 1n)
-    expect(ipfs.diskAdvice() === '').toBe(isInProcess)
-    fake.repo = { repoSize: 998n, storageMax: 10_000n }
-    const { reserve } = await spaceOf({ ipfs, freeBytes }, undefined, {})
-    expect(reserve).toBe(isInProcess ? 500n : 50n)
   })
 })

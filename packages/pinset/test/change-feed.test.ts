@@ -1,8 +1,9 @@
 import { pinOf, type StateChange } from '@cluster/interface'
-import { ChangeFeed, type ChangeFeedDeps } from '@cluster/pinset'
-import { cidOf, MemoryState } from '@cluster/pinset/harness'
 import { SeededRandom, settle } from '@cluster/testkit'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { ChangeFeed, type ChangeFeedDeps } from '../src/change-feed.ts'
+import { MemoryState } from './memory-state.ts'
+import { cidOf } from './samples.ts'
 
 const enter = (deps: Omit<ChangeFeedDeps, 'state'> = {}, before = 0) => {
   const state = new MemoryState()

@@ -1,4 +1,3 @@
-import { differenceOf } from '@cluster/account-service/harness'
 import { createImporter } from '@cluster/importer'
 import type { AddSource } from '@cluster/interface'
 import { parseCid } from '@cluster/interface/forms'
@@ -7,6 +6,7 @@ import { file, upload } from '@cluster/testkit'
 import * as dagPb from '@ipld/dag-pb'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { differenceOf } from '../src/difference.ts'
 
 type Files = Readonly<Record<string, string>>
 

@@ -21,21 +21,6 @@ import {
   type VerifyOptions,
 } from '@cluster/interface'
 import type { LocalExplanation } from '@cluster/interface/api'
-import type { UploadRoots } from '@cluster/peer-kit/harness'
-import type {
-  AgedMetric,
-  BatchMessage,
-  BeginUpload,
-  CompleteDags,
-  HistoryRequest,
-  LocalPeer,
-  MetricWatch,
-  RemotePeers,
-  ReportChunk,
-  ReportRequest,
-  SmallUpload,
-} from '@cluster/peer-kit/rpc'
-import { createRemotePeers, peerHandlers, peerMethods } from '@cluster/peer-kit/rpc'
 import { cidOf, PEERS } from '@cluster/pinset/harness'
 import type { LogStatus } from '@cluster/raft'
 import { CLUSTER_RPC_PROTOCOL, RpcClient, RpcServer, streamOpener } from '@cluster/rpc'
@@ -44,6 +29,14 @@ import type { Libp2p } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
+import type { HistoryRequest } from '../../src/rpc/history.ts'
+import { peerMethods } from '../../src/rpc/methods.ts'
+import type { AgedMetric, MetricWatch } from '../../src/rpc/metric-table.ts'
+import type { LocalPeer, RemotePeers } from '../../src/rpc/remote-peers.ts'
+import type { ReportChunk, ReportRequest } from '../../src/rpc/replica-report.ts'
+import { peerHandlers } from '../../src/rpc/rpc-handlers.ts'
+import { createRemotePeers } from '../../src/rpc/rpc-remote-peers.ts'
+import type { BatchMessage, BeginUpload, CompleteDags, SmallUpload, UploadRoots } from '../../src/rpc/uploads.ts'
 
 const info = (id: PeerId): PeerInfo => ({
   id,

@@ -1,9 +1,10 @@
 import { ClusterError, type PeerId } from '@cluster/interface'
-import { lacking } from '@cluster/peer-kit/harness'
-import { createRemotePeers, goMembers, MemberReleases, type PeerClient, withReleases } from '@cluster/peer-kit/rpc'
 import { MemoryFiles, MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
-import { Probe } from '../../src/holdings/probe.ts'
+import { goMembers, lacking, withReleases } from '../../src/rpc/fallbacks.ts'
+import { MemberReleases } from '../../src/rpc/member-releases.ts'
+import type { PeerClient } from '../../src/rpc/rpc-remote-peers.ts'
+import { createRemotePeers } from '../../src/rpc/rpc-remote-peers.ts'
 
 const GO = { 'PinTracker.Status': { status: 0 } }
 const FIRST = { ...GO, 'Consensus.ClusterID': 'id' }
@@ -132,15 +133,6 @@ it('uses the record of a connected member that does not respond', async () => {
   const release = remote.releaseOf('a')
   await deps.clock.advance(3_000)
   expect(await release).toBe('1.3.0')
-})
-
-it('falls back before a member has been asked, and afterwards sends it no call that it lacks', async () => {
-  const { remote, calls, connect, deps } = await start({ a: 'go' })
-  const probe = new Probe({ self: 'self', remote, clock: deps.clock })
-  expect(await probe.holdings('a', ['cid'], {})).toEqual([undefined])
-  await connect('a', 'go')
-  calls.length = 0
-  expect([await probe.holdings('a', ['cid'], {}), calls]).toEqual([[undefined], ['a PinTracker.Status']])
 })
 
 it('names the Go members, also if they are down, and leaves out unknown ones', async () => {

@@ -1,9 +1,9 @@
 import { decodeLogOp, encodeLogOp } from '@cluster/consensus-raft'
 import { pinOf } from '@cluster/interface'
-import { formatOperation, parseOperation } from '@cluster/peer-kit'
 import { cidOf } from '@cluster/testkit'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { formatOperation, parseOperation } from '../src/operation.ts'
 
 const operations = fc.record({
   id: fc.stringMatching(/^[0-9a-f]{12}$/),
