@@ -1,6 +1,7 @@
 import { type IpfsConnector, requestersOf } from '@cluster/interface'
 import { pinnedHere } from '@cluster/peer-kit'
 import { completeFake, trackerPolicy } from '@cluster/peer-kit/harness'
+import { isPinnedRecursively } from '@cluster/peer-kit/ipfs'
 import { MemoryLogger } from '@cluster/testkit'
 import { defaultTrackerConfig } from '../../src/tracker/config.ts'
 import type { GracePeriods, Retention, Sources, TrackerDeps } from '../../src/tracker/deps.ts'
@@ -40,11 +41,14 @@ const NEEDS: TrackerDeps['needs'] = {
   rootHandover: () => 'pin',
 }
 
-/** For tests of scheduling. Those of what is kept use core's holds. */
+/** Unpins whatever is not allocated here. The tests of what a peer keeps beyond that are in core, with its holds. */
 const withoutHolds = ({ self, state, ledger, ipfs }: Parts): Retention => ({
   isNeeded: (_, pin) => pin !== undefined && pinnedHere(pin, self),
   keepsWhole: () => false,
-  dropRecursive: () => Promise.reject(new Error('this test needs the holds of core')),
+  async dropRecursive(cid, signal) {
+    if (await isPinnedRecursively(ipfs, cid, { signal })) throw new Error('this test needs the holds of core')
+    return true
+  },
   async unpin(cid, { signal, onUnpin }) {
     const pin = await state.get(cid)
     if (pin !== undefined && pinnedHere(pin, self)) return { type: 'outdated', pin }

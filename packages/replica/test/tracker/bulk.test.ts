@@ -1,78 +1,11 @@
-import { type CidText, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
-import { formatOperation } from '@cluster/peer-kit'
-import { MemoryState } from '@cluster/pinset/harness'
-import { defaultTrackerConfig, MemoryLedger, type TrackerConfig } from '@cluster/replica'
-import { NO_GRACE, type TestTracker } from '@cluster/replica/harness'
-import { BatchingIpfs, cidOf, settle, VirtualClock } from '@cluster/testkit'
+import { pinOf, TrackerStatus } from '@cluster/interface'
 import { afterEach, describe, expect, it } from 'vitest'
-import { trackerOf } from '../support/tracker.ts'
+import type { TrackerConfig } from '../../src/tracker/config.ts'
+import { BulkPeer, tagOf } from '../support/bulk-peer.ts'
 
-const tagOf = (command: string) => formatOperation({ id: '0123456789ab', command, user: '', time: 0, hasGrace: true })
-const operation = tagOf('bulk')
-
-class Peer {
-  readonly clock = new VirtualClock()
-  readonly state = new MemoryState()
-  readonly ipfs = new BatchingIpfs()
-  readonly ledger = new MemoryLedger()
-  readonly inGracePeriod = new Set<CidText>()
-  readonly #config: TrackerConfig
-  #created = 0
-  tracker: TestTracker
-
-  constructor(config: Partial<TrackerConfig>) {
-    this.#config = { ...defaultTrackerConfig, keepsUnnamedPins: true, ...config }
-    this.tracker = this.#newTracker()
-    this.state.onChange((changes) => this.tracker.apply(changes))
-  }
-
-  async restart(): Promise<void> {
-    await this.tracker.stop()
-    this.tracker = this.#newTracker()
-    await this.tracker.start()
-  }
-
-  /** Pins new content that is stored locally. */
-  pin(count: number, tag = operation): CidText[] {
-    const cids = Array.from({ length: count }, () => cidOf(`content ${this.#created++}`))
-    for (const cid of cids) this.ipfs.blocks.set(cid, Uint8Array.of(1))
-    this.state.apply(...cids.map((cid) => ({ type: 'pin' as const, pin: pinOf(cid), operation: tag })))
-    return cids
-  }
-
-  unpin(cids: readonly CidText[], tag = operation): void {
-    this.state.apply(...cids.map((cid) => ({ type: 'unpin' as const, cid, operation: tag })))
-  }
-
-  pause(): Promise<() => void> {
-    return this.tracker.pause({ untilIdle: true })
-  }
-
-  async pass(ms: number, stepMs = 100): Promise<void> {
-    for (let at = 0; at < ms; at += stepMs) {
-      await this.clock.advance(stepMs)
-      for (let turn = 0; turn < 20; turn++) await settle()
-    }
-  }
-
-  get pinned(): CidText[] {
-    return [...this.ipfs.pinned.keys()]
-  }
-
-  #newTracker(): TestTracker {
-    const { state, ipfs, ledger, clock, inGracePeriod } = this
-    const grace = {
-      ...NO_GRACE,
-      isInGracePeriod: (cid: CidText) => inGracePeriod.has(cid),
-      formerPin: (cid: CidText) => (inGracePeriod.has(cid) ? pinOf(cid) : undefined),
-    }
-    return trackerOf({ state, ipfs, ledger, clock, grace, config: this.#config })
-  }
-}
-
-let peer: Peer
+let peer: BulkPeer
 async function start(config: Partial<TrackerConfig> = {}): Promise<void> {
-  peer = new Peer(config)
+  peer = new BulkPeer(config)
   await peer.tracker.start()
   await peer.pass(100)
 }
@@ -214,20 +147,5 @@ describe('bulk work that does not fit in the queue', () => {
     resume()
     await peer.pass(100)
     expect(peer.pinned[0]).toBe(single)
-  })
-
-  it('is still pinned if it is removed with a grace period', async () => {
-    const { last, resume } = await overflow()
-    peer.inGracePeriod.add(last)
-    peer.unpin([last])
-    resume()
-    await peer.pass(10_000, 500)
-    expect(peer.ipfs.pinned.get(last)).toBe(IpfsPinStatus.recursive)
-  })
-
-  it('is still pinned if it is reallocated, until other peers hold it', async () => {
-    const { last } = await overflow()
-    peer.state.pin({ ...pinOf(last), allocations: ['other'] })
-    expect(peer.tracker.operations.get(last)?.target.kind).toBe('protect')
   })
 })

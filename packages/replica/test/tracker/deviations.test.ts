@@ -1,13 +1,12 @@
 import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
-import { PIN_TIMEOUT_MS, Site } from '@cluster/replica/harness'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { trackerOf } from '../support/tracker.ts'
+import { PIN_TIMEOUT_MS, Site } from '../support/site.ts'
 
 let site: Site
 /** The CID of content that is already pinned. */
 let cid: string
 beforeEach(async () => {
-  site = await Site.start(trackerOf)
+  site = await Site.start()
   cid = site.local('pinned')
   site.pin(cid)
   await site.pass(1_000)
@@ -113,16 +112,6 @@ describe('known damage', () => {
     vi.spyOn(site.ipfs, 'pin').mockRejectedValue(new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: PIN_TIMEOUT_MS }))
     await site.pass(11_000)
     expect(await site.deviationOf(cid)).toBe('failing')
-  })
-
-  it('never counts as retained', async () => {
-    site.confirmed = 0
-    site.allocate(cid, 'member')
-    await site.pass(1_000)
-    expect(await site.deviationOf(cid)).toBe('damaged')
-    await site.restart()
-    await site.pass(1_000)
-    expect([site.ipfs.pinned.has(cid), await site.deviationOf(cid)]).toEqual([true, 'damaged'])
   })
 
   it('is not a deviation after an unpin, but returns with the next pin, since IPFS keeps the corrupt block', async () => {
@@ -245,38 +234,6 @@ it('a renamed pin is confirmed immediately, however many searches are queued', a
   site.state.pin(pinOf(cid, { name: 'new' }), pinOf(site.nowhere('one more')))
   await site.pass(200, 100)
   expect(await site.deviationOf(cid)).toBeUndefined()
-})
-
-it('a retained replica is dropped within 30 s after the other peers confirm theirs, however late that is', async () => {
-  site.confirmed = 0
-  site.allocate(cid, 'member')
-  await site.pass(3_600_000, 30_000)
-  expect(await site.deviationOf(cid)).toBe('retained')
-  expect(site.handovers).toBeLessThanOrEqual(122)
-  site.confirmed = 1
-  await site.pass(30_000)
-  expect(site.ipfs.pinned.size).toBe(0)
-})
-
-it('a retained replica stops counting when a read finds it damaged, and stays until its handover', async () => {
-  site.confirmed = 0
-  site.allocate(cid, 'member')
-  await site.pass(1_000)
-  await site.tracker.repair(cid)
-  await site.pass(60_000)
-  expect([await site.deviationOf(cid), site.ipfs.pinned.size]).toEqual(['damaged', 1])
-  site.confirmed = 1
-  await site.pass(30_000)
-  expect([await site.deviationOf(cid), site.ipfs.pinned.size]).toEqual([undefined, 0])
-})
-
-it('a retained replica stops counting when a comparison finds that IPFS has lost it', async () => {
-  site.confirmed = 0
-  site.allocate(cid, 'member')
-  await site.pass(1_000)
-  site.ipfs.pinned.delete(cid)
-  await site.tracker.verify({})
-  expect(await site.deviationOf(cid)).toBe('unchecked')
 })
 
 describe('the deviations are incomplete', () => {

@@ -1,9 +1,8 @@
-import { Site } from '@cluster/replica/harness'
 import { expect, it } from 'vitest'
-import { trackerOf } from '../support/tracker.ts'
+import { Site } from '../support/site.ts'
 
 it('does not repeat a pin that completed while the startup comparison was reading the pinset', async () => {
-  const site = await Site.start(trackerOf)
+  const site = await Site.start()
   const cid = site.local('new')
   // Delay the second of the two pinset listings that the tracker makes at startup. The first listing finds an empty
   // pinset. The second starts after the tracker has read its ledger, which records the pins that the cluster created in
