@@ -6,6 +6,7 @@ export {
   type LogStatusHandler,
   type RequestLogStatus,
 } from '../src/membership/log-status.ts'
+export { openRaftSession } from '../src/session/session.ts'
 export { contactTarget, expectMembership } from '../src/start/join.ts'
 export { cidOf, PEERS, pinEntry, unpinEntry } from './commands.ts'
 export { Group } from './session/group.ts'

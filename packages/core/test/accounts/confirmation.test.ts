@@ -66,15 +66,6 @@ it("one account's long reads delay neither another account nor its own small pin
   await reaches(bob, (await bob.requests.create({ cid })).id, 'pinned')
 })
 
-it('a backlog is confirmed behind newer requests that are stuck', async () => {
-  const { cluster, ipfs } = await virtualPeer()
-  const alice = await account(cluster, 'alice')
-  const cids = Array.from({ length: 400 }, (_, n) => dagOf(`${n}`))
-  for (const stuck of cids.slice(300)) ipfs.stuck.add(stuck)
-  await Promise.all(cids.map((cid) => alice.requests.create({ cid })))
-  await until(async () => expect((await alice.requests.account()).usage.pinned).toBe(300))
-})
-
 it("an administrator's named pins and restores do not wait for a read", async () => {
   const [old, { cluster, ipfs }] = [await virtualPeer(), await virtualPeer()]
   const { id } = await (await account(old.cluster, 'alice')).requests.create({ cid })

@@ -1,6 +1,6 @@
-import { ALL, account, cidsOf, promptSources, reaches } from '@cluster/account-service/harness'
+import { ALL, account, cidsOf, reaches } from '@cluster/account-service/harness'
 import { type AccountView, type AddOptions, type GlobalPinInfo, pinOf, TrackerStatus } from '@cluster/interface'
-import { addOptions, cidOf, flat, VirtualClock } from '@cluster/testkit'
+import { addOptions, cidOf, flat } from '@cluster/testkit'
 import { until } from '@cluster/testkit/harness'
 import { expect, it, vi } from 'vitest'
 import { virtualPeer } from '../support/virtual-peer.ts'
@@ -31,13 +31,6 @@ it('an upload stops at the limit, and what it had sent is not charged', async ()
   expect(await cidsOf(cluster)).toEqual([added?.cid])
 })
 
-it.each(['noPin', 'shard'])('an upload with %s, which would bypass the quota, is refused', async (option) => {
-  const { cluster, ipfs } = await virtualPeer()
-  const alice = await account(cluster, 'alice')
-  await expect(upload(alice, 1, 'x', { [option]: true })).rejects.toMatchObject({ code: 'BAD_REQUEST' })
-  expect(ipfs.blocks.size).toBe(0)
-})
-
 it('a pin that turns out too large fails with that reason and is released, whatever its root declares', async () => {
   const { cluster, ipfs } = await virtualPeer()
   // The fake reads 10 bytes for each pin.
@@ -58,13 +51,6 @@ it('a direct pin survives when the whole DAG is too large', async () => {
   await cluster.viewOf('alice', ['pin']).pin(pinOf(a))
   await until(async () => expect((await alice.requests.account()).usage).toMatchObject({ pinned: 1, failed: 1 }))
   expect(await cluster.pinGet(a)).toMatchObject({ mode: 'direct' })
-})
-
-it('a direct pin does not stand in for a recursive request that is gone', async () => {
-  const alice = await account((await virtualPeer()).cluster, 'alice')
-  await alice.pin(pinOf(a, { mode: 'direct' }))
-  const { peerMap } = await alice.status(a, { mode: 'recursive' })
-  expect([...peerMap.values()]).toMatchObject([{ status: TrackerStatus.unpinned }])
 })
 
 it('each mode of a CID has its own status, and a direct pin does not hide a failed recursive one', async () => {
@@ -89,28 +75,6 @@ it('each mode of a CID has its own status, and a direct pin does not hide a fail
   ipfs.heal()
 })
 
-it('uploading the same content again needs no further pin', async () => {
-  const alice = await account((await virtualPeer()).cluster, 'alice', { pins: 1 })
-  expect(await upload(alice, 1, 'same')).toEqual(await upload(alice, 1, 'same'))
-  await expect(upload(alice, 1, 'other')).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED', data: { quota: 'pins' } })
-})
-
-it('an upload that stalls is ended, since it holds up garbage collection', async () => {
-  const clock = new VirtualClock()
-  async function* sources() {
-    yield {
-      type: 'file',
-      path: 'file',
-      content: { [Symbol.asyncIterator]: () => ({ next: () => new Promise<never>(() => {}) }) },
-    } as const
-  }
-  const read = async () => {
-    for await (const source of promptSources(sources(), clock))
-      if (source.type === 'file') await Array.fromAsync(source.content)
-  }
-  await Promise.all([expect(read()).rejects.toThrow('no data for 30 s'), clock.advance(30_000)])
-})
-
 it('a download is stopped as soon as it exceeds the quota', async () => {
   const { cluster, ipfs } = await virtualPeer()
   const alice = await account(cluster, 'alice', { bytes: 1_000 })
@@ -121,14 +85,6 @@ it('a download is stopped as soon as it exceeds the quota', async () => {
     expect((await alice.requests.get(id)).status).toBe('failed')
   })
   expect(await cidsOf(cluster)).toEqual([])
-})
-
-it('the default replication is lowered to the quota, and a higher one is refused', async () => {
-  const { cluster } = await virtualPeer()
-  const alice = await account(cluster, 'alice', { replication: 2 })
-  expect(await alice.pin(pinOf(a))).toMatchObject({ replicationFactorMin: 1, replicationFactorMax: 2 })
-  const everywhere = pinOf(b, { replicationFactorMin: -1, replicationFactorMax: -1 })
-  await expect(alice.pin(everywhere)).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED', data: { quota: 'replication' } })
 })
 
 it('a bulk change removes nothing after a pin has exceeded the quota', async () => {

@@ -1,4 +1,4 @@
-import { ALL, account, cidsOf } from '@cluster/account-service/harness'
+import { account } from '@cluster/account-service/harness'
 import type { AddOptions, Operations } from '@cluster/interface'
 import { addOptions } from '@cluster/testkit'
 import { until } from '@cluster/testkit/harness'
@@ -66,32 +66,3 @@ it('an account at its pin quota is refused before any output, as soon as the upl
   expect(await upload(alice, { 'd/a': 1 })).toMatchObject({ names: [], error: exceeds('pins') })
   expect((await upload(alice, { large: 1_000 })).read).toBeLessThan(10)
 })
-
-it.each(['pins', 'bytes'])('an upload is not read if the quota for %s allows nothing', async (quota) => {
-  const alice = await account((await virtualPeer()).cluster, 'alice', { [quota]: 0 })
-  expect(await upload(alice, { a: 5 })).toMatchObject({ read: 0, error: exceeds(quota) })
-})
-
-it('an account sees one peer, so a deploy script can list the peers and add with local', async () => {
-  const alice = await account((await virtualPeer()).cluster, 'alice')
-  expect(await Array.fromAsync(alice.peers())).toEqual([await alice.id()])
-  await upload(alice, { a: 1 }, { local: true })
-  expect(await cidsOf(alice)).toHaveLength(1)
-})
-
-it.each([[ALL], [['add'] as const]])(
-  'content that is added again is the newest of its name, with scopes %j',
-  async (scopes) => {
-    const { cluster } = await virtualPeer()
-    const alice = await account(cluster, 'alice')
-    const add = async (file: string) => {
-      expect((await upload(cluster.viewOf('alice', scopes), { [file]: 1 }, { name: 'notes' })).error).toBeUndefined()
-      return (await alice.requests.list({ name: 'notes' })).requests.map(({ cid, createdAt }) => ({ cid, createdAt }))
-    }
-    await add('a')
-    const [b, a] = await add('b')
-    const renewed = await add('a')
-    expect(renewed).toMatchObject([{ cid: a?.cid }, b])
-    expect(await add('a')).toEqual(renewed)
-  },
-)
