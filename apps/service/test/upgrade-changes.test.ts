@@ -22,6 +22,13 @@ it.each([
   expect(await Array.fromAsync(findings, ({ level }) => level)).toEqual(levels)
 })
 
+it.each([
+  ['1.3.0', [expect.stringMatching(/^WARN.*before 2\.0\.0.*#from-an-older-release/s)]],
+  ['2.0.0', []],
+])('says whether the data of %s skips the changes of 2.0.0', async (version, expected) => {
+  expect(await upgradedPeer({}, version).lines('upgrade')).toEqual(expected)
+})
+
 it('an embedded node that would not start fails the check', async () => {
   const { folder, write, lines } = upgradedPeer({ ipfs_connector: { embedded: {} } }, '1.1.0')
   for (const name of ['ipfs/key', 'ipfs/repo/CURRENT']) write(name, '')

@@ -69,26 +69,18 @@ describe('with real Kubo nodes as strangers', skipFor(await kuboMissing()), () =
     expect(code).toBe(2)
   }
 
-  async function upgradeCheck(peer: Peer): Promise<string> {
-    await writeFile(join(peer.setup.folder, 'raft.format'), JSON.stringify({ format: 3, version: '1.3.0' }))
-    return (await peer.service(['upgrade-check'])).stdout
-  }
-
   it('a cluster from plain init takes a backup only while that is allowed, and strangers then read it', async () => {
     const peer = await start(await cluster.addPeer({ ipfs: { kubo: own.api } }))
     const { folder, cid } = await documents('on-kubo')
     await expectRefused(peer, folder)
     await expectHidden(cid)
-    expect(await upgradeCheck(peer)).not.toContain('backups:')
     await peer.ctlOk('public-backups', 'allow')
     const root = (await peer.ctlOk('save', folder)).trim()
     expect(await readBy(server, `${root}/diary`, '30s')).toBe('on-kubo')
     expect(await readBy(neighbour, cid, '30s')).toBe('on-kubo')
     await own.ipfs('routing', 'provide', cid)
     expect(await server.ipfs('routing', 'findprovs', cid)).toContain(await own.ipfs('id', '--format=<id>'))
-    expect(await upgradeCheck(peer)).not.toContain('backups:')
     for (const _ of [1, 2]) await peer.ctlOk('public-backups', 'refuse')
-    expect(await upgradeCheck(peer)).toContain(`this cluster has backups, but the IPFS node of ${peer.name} may serve`)
     await expectRefused(peer, folder)
     await peer.stop()
   })

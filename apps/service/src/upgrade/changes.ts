@@ -1,19 +1,12 @@
 /** The changes with which a release makes an existing peer behave differently, although its settings are the same. */
 
 import { modeOf } from '../config/consensus.ts'
-import { type Finding, failed } from '../doctor/finding.ts'
-import { absentNetwork, absentScrubInterval, absentServe } from './absent-settings.ts'
-import { anonymousClients, otherWebsites } from './anonymous-access.ts'
-import { backupQuotas } from './backup-quotas.ts'
+import { type Finding, failed, warn } from '../doctor/finding.ts'
 import { bucketsInHosts } from './buckets-in-hosts.ts'
-import { certificateVariables } from './certificate-variables.ts'
 import { closedApis, secretOnClusterPort } from './closed-apis.ts'
 import { emptyVariables } from './empty-variables.ts'
-import { exposedBackups } from './exposed-backups.ts'
 import { fileRights } from './file-rights.ts'
-import { foreignUploads } from './foreign-uploads.ts'
 import { dataFormatOf, isBefore } from './format-marker.ts'
-import { fullKubo } from './full-kubo.ts'
 import { keptVersions } from './kept-versions.ts'
 import { overflowUid } from './overflow-uid.ts'
 import { privateCluster } from './private-cluster.ts'
@@ -30,18 +23,16 @@ interface Change {
   check(peer: UpgradedPeer): Promise<Finding | undefined> | Finding | undefined
 }
 
+const skippedRelease = (): Finding =>
+  warn(
+    'upgrade',
+    'a release before 2.0.0 has last used this data. The changes of 2.0.0 apply too, and this check does not list them',
+    'follow docs/operations/upgrading.md#from-an-older-release, and the upgrade steps of 2.0.0 in the changelog',
+  )
+
 const CHANGES: readonly Change[] = [
-  { release: '2.0.0', check: foreignUploads },
+  { release: '2.0.0', check: skippedRelease },
   { release: '2.0.0', check: emptyVariables },
-  { release: '2.0.0', check: absentNetwork },
-  { release: '2.0.0', check: absentServe },
-  { release: '2.0.0', check: absentScrubInterval },
-  { release: '2.0.0', check: fullKubo },
-  { release: '2.0.0', check: anonymousClients },
-  { release: '2.0.0', check: otherWebsites },
-  { release: '2.0.0', check: exposedBackups },
-  { release: '2.0.0', check: backupQuotas },
-  { release: '2.0.0', check: certificateVariables },
   { release: '3.0.0', check: bucketsInHosts },
   { release: '3.0.0', check: keptVersions },
   { release: '3.0.0', check: removedPeers },

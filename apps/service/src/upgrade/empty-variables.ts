@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { emptyVariablesOf } from '@cluster/cli'
 import { ClusterError, isClusterError } from '@cluster/interface'
-import pjson from '../../package.json' with { type: 'json' }
 import { modeOf } from '../config/consensus.ts'
 import { fromText, variableOf } from '../config/environment.ts'
 import { parseJsonObject } from '../config/json.ts'
@@ -67,12 +66,12 @@ export async function emptyVariables(peer: Peer): Promise<Finding | undefined> {
 }
 
 /**
- * Stops the first start after the upgrade, with which the peer could leave its cluster, trust other peers, or contact
- * routers that it has never used. Throws CONFIG_INVALID.
+ * Stops the first start on data of a release before 2.0.0, since the peer could otherwise leave its cluster, trust other
+ * peers, or contact routers that it has never used. Throws CONFIG_INVALID.
  */
 export async function refuseEmptyVariables(peer: Peer): Promise<void> {
   const marker = await dataFormatOf(modeOf(peer.config).folder)
-  if (marker === undefined || marker.version === pjson.version || !isBefore(marker, '2.0.0')) return
+  if (marker === undefined || !isBefore(marker, '2.0.0')) return
   const finding = await emptyVariables(peer)
   if (finding === undefined) return
   throw new ClusterError('CONFIG_INVALID', { file: 'the environment', problems: [`${finding.text}: ${finding.fix}`] })

@@ -1,5 +1,5 @@
 import { type Finding, warn } from '../doctor/finding.ts'
-import { hasBackupsOrAccounts } from './exposed-backups.ts'
+import { hasBackupsOrAccounts } from './has-backups.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
 /** These changes are in the programs, and concern scripts that handle backups or the secrets of accounts. */

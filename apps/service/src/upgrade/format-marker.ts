@@ -28,7 +28,7 @@ export const LATEST_FORMAT = dataFormatFor(ACCOUNTS_VERSION)
 const FormatMarker = z.object({
   format: z.int().positive(),
   version: z.string(),
-  /** The latest format of the release that created the data. Releases up to 1.3.0 drop this key. */
+  /** The latest format of the release that created the data. Missing if a release before 2.0.0 has used the data. */
   createdWith: z.int().optional(),
 })
 type FormatMarker = z.infer<typeof FormatMarker>
@@ -66,14 +66,14 @@ export async function rejectNewerData(folder: Folder): Promise<FormatMarker | un
   throw new ClusterError('NEWER_DATA', { folder: folder.path, ...marker, known })
 }
 
-/** Whether no earlier release of this program has written the data, so that nobody needs to go back to one. */
+/** Whether the data has the latest format, or comes from a release that knows it, so that a switch rules out no downgrade. */
 export async function hasNewData(folder: Folder): Promise<boolean> {
   const marker = await dataFormatOf(folder)
   if (marker === undefined || (folder instanceof RaftFolder && folder.hasGoData())) return true
   return Math.max(marker.format, marker.createdWith ?? 0) >= LATEST_FORMAT
 }
 
-/** Makes the releases that lack a format refuse the data. A leader of 1.3.0 may ask for less than the marker has. */
+/** Makes the releases that lack a format refuse the data. A marker with a later format stays as it is. */
 export async function raiseFormat(folder: Folder, format: number): Promise<void> {
   const marker = await dataFormatOf(folder)
   if (format > (marker?.format ?? 0)) await markData(folder, { format })

@@ -1,7 +1,7 @@
-import type { RestClient } from '@cluster/rest-api/client'
+import { PUBLIC_BACKUPS, pinViews } from '@cluster/interface'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { servesStrangers } from '../config/ipfs-network.ts'
 import { type Finding, warn } from '../doctor/finding.ts'
-import { isAccepted } from './exposed-backups.ts'
 import { askRunningPeer } from './running-peer.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
@@ -19,5 +19,11 @@ export async function privateCluster(peer: UpgradedPeer): Promise<Finding | unde
 
 async function admitsPublicNodes(client: RestClient): Promise<boolean> {
   const { peers } = await client.overview()
-  return peers.some(({ error, refusesStrangers }) => error === '' && !refusesStrangers) || isAccepted(client)
+  return peers.some(({ error, refusesStrangers }) => error === '' && !refusesStrangers) || allowsPublicBackups(client)
 }
+
+const allowsPublicBackups = (client: RestClient): Promise<boolean> =>
+  client.allocation(PUBLIC_BACKUPS.cid).then(
+    (pin) => pinViews(pin).own !== undefined,
+    (err: unknown) => (err instanceof RestError && err.status === 404 ? false : Promise.reject(err)),
+  )

@@ -1,5 +1,5 @@
 import { type Finding, warn } from '../doctor/finding.ts'
-import { hasBackupsOrAccounts } from './exposed-backups.ts'
+import { hasBackupsOrAccounts } from './has-backups.ts'
 import type { UpgradedPeer } from './upgraded-peer.ts'
 
 /** Up to 2.0.0, the secret admitted any peer, and no removal was recorded. */

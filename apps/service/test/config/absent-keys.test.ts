@@ -9,7 +9,6 @@ import { serviceSchema } from '../../src/config/schema.ts'
 import { type Json, type JsonObject, leaves, valueAt } from '../../src/config/walk.ts'
 import { initialise } from '../../src/init/initialise.ts'
 import { temporaryFolder } from '../folder.ts'
-import { upgradedPeer } from '../upgraded-peer.ts'
 
 const ofApis = (key: string, value: Json) => ({ [`api.restapi.${key}`]: value, [`api.pinsvcapi.${key}`]: value })
 
@@ -71,15 +70,4 @@ it('a missing key means what init writes, or something safer', async () => {
   }
   expect([...unvisited]).toEqual([])
   expect(different).toStrictEqual(DIFFERENT)
-})
-
-it.each([
-  ['network', { ipfs_connector: { embedded: {} } }, { CLUSTER_EMBEDDED_NETWORK: 'private' }],
-  ['gateway', { 'api.gateway': {} }, { CLUSTER_GATEWAY_SERVE: 'published' }],
-  ['scrub', {}, { CLUSTER_SCRUBINTERVAL: '0s' }],
-])('upgrade-check names a missing key whose meaning changes, until it is set: %s', async (subject, settings, env) => {
-  const { lines } = upgradedPeer(settings)
-  expect(await lines(subject)).toEqual([expect.stringMatching(/^WARN.*after the upgrade/i)])
-  expect(await lines(subject, env)).toEqual([])
-  expect(await upgradedPeer(settings, '2.0.0').lines(subject)).toEqual([])
 })
