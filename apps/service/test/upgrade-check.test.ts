@@ -62,11 +62,11 @@ it.each([
 })
 
 it('names the other members that run a release before the last, but no Go peer and none that is down', () => {
-  const listed = Object.entries({ self: '1.2.0', go: '1.1.6', last: '1.3.0', down: '' }).map(([id, version]) => ({
+  const listed = Object.entries({ self: '1.2.0', go: '1.1.6', last: '2.0.0', down: '' }).map(([id, version]) => ({
     id,
     version,
   }))
   expect(oldMembers('self', listed)).toBeUndefined()
-  const finding = oldMembers('self', [...listed, { id: 'a', version: '1.2.0' }, { id: 'b', version: '1.0.0' }])
-  expect(finding).toMatchObject({ level: 'FAIL', text: expect.stringMatching(/^a, b run a release before 1.3.0/) })
+  const finding = oldMembers('self', [...listed, { id: 'a', version: '1.3.0' }, { id: 'b', version: '1.0.0' }])
+  expect(finding).toMatchObject({ level: 'FAIL', text: expect.stringMatching(/^a, b run a release before 2.0.0/) })
 })

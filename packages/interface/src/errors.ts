@@ -165,7 +165,7 @@ export const ERRORS: ErrorTable = {
   OLD_RELEASE: {
     // The old peer and ctl show only the message.
     text: ({ peers }) =>
-      `${peers.join(', ')} ${peers.length === 1 ? 'runs' : 'run'} a release before 1.3.0, which cannot share a cluster with 2.0.0: upgrade all peers to 1.3.0 first, or stop all peers and upgrade them together`,
+      `${peers.join(', ')} ${peers.length === 1 ? 'runs' : 'run'} a release before 2.0.0, which cannot share a cluster with this one: upgrade all peers to 2.0.0 first, or stop all peers and upgrade them together`,
     fix: 'upgrade or stop the peers named. A peer whose start has failed with this error can run its former release again',
   },
   RELEASE_UNKNOWN: {

@@ -1,8 +1,8 @@
 import { ClusterError, type PeerId, type PeerInfo } from '@cluster/interface'
 import { type Finding, fail } from '../doctor/finding.ts'
 
-/** Go's numbers overlap with ours, but its supported version is none of these. */
-const OLD_VERSION = /^(0\.0\.0|1\.[012]\.0)$/
+/** The releases before 2.0.0. Go's numbers overlap with ours, but its supported version is none of these. */
+const OLD_VERSION = /^(0\.0\.0|1\.[0-3]\.0)$/
 
 /** Names the other running members that this release would refuse. */
 export function oldMembers(self: PeerId, listed: readonly Pick<PeerInfo, 'id' | 'version'>[]): Finding | undefined {

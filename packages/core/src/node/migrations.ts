@@ -16,7 +16,7 @@ type Context = Pick<ConsensusContext, 'self' | 'settings' | 'clock' | 'logger'>
 
 /**
  * Each step recognizes its data by the files, and can be repeated after a crash. A stored step number would not do:
- * after a downgrade, the last release writes its own files again.
+ * after a downgrade, an earlier release writes its own files again.
  */
 const MIGRATIONS: Record<number, (folder: DataFolder, context: Context) => Promise<void>> = {
   1: backUpEarlyFormats,

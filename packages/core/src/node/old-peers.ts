@@ -1,4 +1,4 @@
-/** A peer that runs a release before the last counts as down (docs/internals/architecture.md#mixed-releases). */
+/** A peer that runs a release before 2.0.0 counts as down (docs/internals/architecture.md#mixed-releases). */
 
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -93,16 +93,19 @@ export const withoutOldSenders = (pubsub: PubSub, releases: Releases): PubSub =>
     }),
 })
 
-/** Old releases write no records, and those of 1.3.0 name them. This release drops those names. */
+/**
+ * Releases before 1.3.0 write no records. Those of 1.3.0 and 2.0.0 name an old member's release by its number, and a
+ * successful start of this release drops such names.
+ */
 const mayHaveOldMembers = (folder: DataFolder): Promise<boolean> =>
   readFile(join(folder.path, RELEASES_FILE), 'utf8').then(
-    (records) => /"(0|1\.[0-2])\./.test(records),
+    (records) => /"[01]\./.test(records),
     (err: unknown) => isObject(err) && err.code === 'ENOENT',
   )
 
 /**
  * Fails the first start after an upgrade while an old member runs, before any data is converted. Later
- * starts do not ask, so that an old peer that returns cannot stop an upgraded cluster. Throws OLD_RELEASE.
+ * starts do not ask, so that an old peer that is started again cannot stop an upgraded cluster. Throws OLD_RELEASE.
  */
 export async function refuseOldCluster(
   folder: DataFolder | undefined,

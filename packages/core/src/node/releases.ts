@@ -4,8 +4,8 @@ import type { MemberReleases } from '@cluster/peer-kit/rpc'
 import { accountsVersionOf } from '@cluster/peer-kit/rpc'
 
 /**
- * Keeps the log from an old member, and from one that would skip some of its commands, as after a downgrade while it was down. Without
- * those entries, it cannot be elected either.
+ * Sends no log entries to a member that runs a release before 2.0.0, or that cannot apply the log's account commands,
+ * as when it was replaced with a Go peer while it was down. Without those entries, it cannot be elected either.
  */
 export function replicationGuard(
   { accountLog }: Pick<ConsensusSession, 'accountLog'>,
@@ -20,7 +20,7 @@ export function replicationGuard(
     if (accountLog === undefined) return
     const { isInUse, version } = new Tables(accountLog.rows)
     if (!isInUse || release === undefined || accountsVersionOf(release) >= version) return void refused.delete(peer)
-    const why = `${peer} gets no log entries: it runs ${release === 'go' ? 'Go' : 'release 1.3.0'}, which cannot apply this cluster's accounts or named pins`
+    const why = `${peer} gets no log entries: it runs ${release === 'go' ? 'Go' : 'an earlier release'}, which cannot apply this cluster's accounts or named pins`
     if (!refused.has(peer)) logger.error(`${why}. Fix: upgrade that peer, or remove it`)
     refused.add(peer)
     throw new ClusterError('ACCOUNTS_UNSUPPORTED', { why })

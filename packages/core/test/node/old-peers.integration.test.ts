@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { LibraryPeer } from '../support/library-peer.ts'
 
 const RECORDS = 'raft/peer-releases.json'
-const refusalOf = ({ id }: LibraryPeer) => `${id} runs a release before 1.3.0`
+const refusalOf = ({ id }: LibraryPeer) => `${id} runs a release before 2.0.0`
 
 /** Three stopped peers with one pin, whose data is that of an old release. */
 async function stoppedOldCluster() {
@@ -72,22 +72,32 @@ it('an old peer can neither lead an upgraded one nor elect it', async () => {
   expect([first, last].map(({ running }) => running.session.status().leader)).toEqual([undefined, undefined])
 })
 
-it('the first start after 1.3.0 fails too, if a member that it has recorded as old still is', async () => {
+it.each(['1.2.0', '1.3.0'])('the first start fails too if a member recorded as %s is still old', async (name) => {
   const [upgraded, old] = await stoppedOldCluster()
   writeFileSync(join(old.folder, RECORDS), '{"peers":{}}')
   await old.startAsOld({ waitUntilReady: false })
-  writeFileSync(join(upgraded.folder, RECORDS), JSON.stringify({ peers: { [old.id]: '1.2.0' } }))
+  writeFileSync(join(upgraded.folder, RECORDS), JSON.stringify({ peers: { [old.id]: name } }))
   await expect(upgraded.start({ waitUntilReady: false })).rejects.toMatchObject({ code: 'OLD_RELEASE' })
 })
 
-it('a record of 1.3.0 that names an old release blocks nothing', async () => {
+it('a record that names an old release blocks nothing', async () => {
   const [first, second, off] = await stoppedOldCluster()
-  const peers = { [second.id]: '1.2.0', [off.id]: '1.0.0-format3' }
+  const peers = { [second.id]: '1.3.0', [off.id]: '1.0.0-format3' }
   writeFileSync(join(first.folder, RECORDS), JSON.stringify({ peers }))
   await Promise.all([first.start(), second.start()])
   await first.pin('after')
   expect(await second.names()).toEqual(['after', 'before'])
-  expect(first.logged).not.toMatch(/cannot read the release|before 1\.3\.0/)
+  expect(first.logged).not.toMatch(/cannot read the release|before 2\.0\.0/)
+})
+
+it('an old member is not recorded as a public node, which would open the cluster to others', async () => {
+  const [first, , last] = await LibraryPeer.three()
+  await last.stop()
+  await last.startAsOld({ waitUntilReady: false })
+  const { releases, backupGuard } = first.running.internals
+  await eventually(() => expect(releases.isOld(last.id)).toBe(true))
+  await expect(backupGuard.nodes.ask(last.id)).rejects.toMatchObject({ code: 'OLD_RELEASE' })
+  expect(await backupGuard.isPrivate()).toBe(true)
 })
 
 it.each(['joins', 'is joined'])('a join is refused if an old peer %s', async (role) => {

@@ -44,7 +44,7 @@ it('an old peer that lacks a method is not taken for a Go peer, even before it h
 
 it('the metrics of an old peer are dropped', async () => {
   const { releases } = setUp()
-  const peers = ['go', 'old', '1.3.0']
+  const peers = ['go', 'old', '2.0.0']
   await Promise.all(peers.map((peer) => releases.of(peer)))
   const senders: string[] = []
   const pubsub: PubSub = {
@@ -54,7 +54,7 @@ it('the metrics of an old peer are dropped', async () => {
     },
   }
   withoutOldSenders(pubsub, releases).subscribe('metrics', (_, from) => void senders.push(from))
-  expect(senders).toEqual(['go', '1.3.0'])
+  expect(senders).toEqual(['go', '2.0.0'])
 })
 
 describe('in an election', () => {

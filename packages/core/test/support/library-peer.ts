@@ -83,12 +83,12 @@ export class LibraryPeer {
     return this.#peer
   }
 
-  /** Starts the peer so that it tells the others the features of release 1.2.0. */
+  /** Starts the peer so that it tells the others the features of release 1.3.0. */
   async startAsOld(options: Partial<PeerOptions> = {}): Promise<RaftPeer> {
     await this.#libp2p.start()
     const platform = { clock: systemClock, random: systemRandom, logger: this.logger }
     const real = await libp2pNetwork({ libp2p: this.#libp2p, peerstore: join(this.folder, 'peerstore'), ...platform })
-    const features = { 'Consensus.Features': async () => ['accounts', 'accounts-v2', 'site-takedowns'] }
+    const features = { 'Consensus.Features': async () => ['accounts', 'accounts-v2', 'site-takedowns', 'pull-blocks'] }
     const serve: typeof real.serve = (service) =>
       real.serve({ ...service, handlers: { ...service.handlers, ...features } })
     return this.start({ network: { ...real, serve }, ...options })

@@ -22,7 +22,7 @@ export function peersDown(facts: HealthFacts): Result {
   return down.map((peer) => {
     const { message } = new ClusterError('OLD_RELEASE', { peers: [peer] })
     return unreachable.some(({ error }) => error === message)
-      ? { summary: `${nameIn(facts, peer)} runs a release before 1.3.0, and counts as down`, fix: 'Upgrade it.', peer }
+      ? { summary: `${nameIn(facts, peer)} runs a release before 2.0.0, and counts as down`, fix: 'Upgrade it.', peer }
       : { summary: `${nameIn(facts, peer)} is unreachable`, peer }
   })
 }

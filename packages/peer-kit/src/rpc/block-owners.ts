@@ -18,7 +18,7 @@ export interface BlockOwners {
   readonly owners: readonly BlockOwner[]
   /** The peer has the block, but has not indexed all of its pins yet. */
   readonly isIndexing: boolean
-  /** No pin that is allocated to the peer includes the block. Release 1.1 never says so. */
+  /** No pin that is allocated to the peer includes the block. */
   readonly isRuledOut: boolean
 }
 

@@ -141,14 +141,13 @@ export async function overviewOf(
   return { ...emptyOverview(peer, peername), version, error, ipfsError: ipfs.error }
 }
 
-/** Go peers and release 1.3.0 have only their configured default. Their records tell that even while they are down. */
+/** A Go peer has only its configured default. Its recorded release tells that even while it is down. */
 export async function replicationOn(
   remote: Remote<'releaseOf' | 'replication'>,
   peer: PeerId,
   options: AbortOptions,
 ): Promise<OwnReplication | 'unsupported' | 'unknown'> {
-  const release = await remote.releaseOf(peer, options)
-  if (release === 'go' || release === 'old' || release === '1.3.0') return 'unsupported'
+  if ((await remote.releaseOf(peer, options)) === 'go') return 'unsupported'
   return (await ifSupported(remote.replication(peer, options))) ?? 'unknown'
 }
 

@@ -1,6 +1,7 @@
-import type { AbortOptions, PeerId } from '@cluster/interface'
+import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
 import { ifSupported } from '@cluster/rpc'
 import { MemberRecords, type MemberRecordsDeps } from './member-records.ts'
+import { areOldFeatures } from './release.ts'
 import type { RemotePeers } from './remote-peers.ts'
 
 /**
@@ -24,14 +25,14 @@ export const featuresOfNode = (kind: ToldKind): readonly string[] =>
 
 export const wasPrivate = (kind: NodeKind | undefined): boolean => kind === 'private' || kind === 'opened'
 
-type Remote = Pick<RemotePeers, 'features' | 'overview' | 'recordedNode'>
+type Remote = Pick<RemotePeers, 'features' | 'recordedNode'>
 
+/** A Go peer does not tell, and counts as public. Throws OLD_RELEASE. */
 export async function queryNode(remote: Remote, peer: PeerId, options?: AbortOptions): Promise<ToldKind> {
   const features = await ifSupported(remote.features(peer, options))
-  const kind = (['new', 'public', 'private'] as const).find((each) => features?.includes(featureOf(each)))
-  if (kind !== undefined) return kind
-  // Release 1.3.0 tells only its members. A peer that does not tell counts as public.
-  return (await ifSupported(remote.overview(peer, options)))?.refusesStrangers ? 'private' : 'public'
+  // A release before 2.0.0 lists no kind. If it were recorded as public, a private cluster would admit public nodes.
+  if (features !== undefined && areOldFeatures(features)) throw new ClusterError('OLD_RELEASE', { peers: [peer] })
+  return (['new', 'public', 'private'] as const).find((kind) => features?.includes(featureOf(kind))) ?? 'public'
 }
 
 /** Records which members have an IPFS node that serves strangers. */

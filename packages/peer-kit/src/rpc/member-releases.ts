@@ -1,4 +1,5 @@
 import { type AbortOptions, type Clock, ClusterError, type PeerId } from '@cluster/interface'
+import type { JsonFiles } from '@cluster/runtime'
 import { MemberRecords, type MemberRecordsDeps, savedAnswers } from './member-records.ts'
 import { RELEASES, type Release } from './release.ts'
 import type { RemotePeers } from './remote-peers.ts'
@@ -7,13 +8,22 @@ export interface MemberReleasesDeps extends MemberRecordsDeps {
   readonly remote: Pick<RemotePeers, 'releaseOf' | 'recordedRelease'>
 }
 
-/** Old releases do not write this file, so it shows that a peer has been upgraded. */
+/** If this file is missing, or names a release before 2.0.0, the peer's next start checks that no member is old. */
 export const RELEASES_FILE = 'peer-releases.json'
 
 /** For this long after a failed query, a peer's votes wait for no other, so that a failing RPC cannot cost the quorum. */
 const UNASKED_MS = 30_000
 
 const refusalOf = (peer: PeerId) => new ClusterError('OLD_RELEASE', { peers: [peer] })
+
+/** Leaves a file that exists and has only the names of `RELEASES`, so that later starts make no check. */
+async function dropUnknownReleases(files: JsonFiles | undefined): Promise<void> {
+  const state = savedAnswers(files, RELEASES_FILE)
+  const found = await state.read(undefined)
+  const records = Object.entries(found?.peers ?? {})
+  const known = records.filter(([, name]) => RELEASES.some((release) => release === name))
+  if (found === undefined || known.length < records.length) await state.write({ peers: Object.fromEntries(known) })
+}
 
 /** Records what each member runs (docs/internals/architecture.md#mixed-releases). */
 export class MemberReleases extends MemberRecords<Release> {
@@ -36,12 +46,8 @@ export class MemberReleases extends MemberRecords<Release> {
   }
 
   override async open(...[members, files]: Parameters<MemberRecords<Release>['open']>): Promise<void> {
-    const state = savedAnswers(files, RELEASES_FILE)
     // An unreadable file is reported below, and a failing disk by the stores that matter more.
-    await state
-      .read(undefined)
-      .then(async (found) => found ?? state.write({ peers: {} }))
-      .catch(() => undefined)
+    await dropUnknownReleases(files).catch(() => undefined)
     await super.open(members, files)
   }
 

@@ -402,7 +402,7 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: 1_024,
   }),
-  /** Like `Cluster.RecordedRelease`, for the kind of a member's IPFS node. Release 1.3.0 lacks this method. */
+  /** Like `Cluster.RecordedRelease`, for the kind of a member's IPFS node. */
   'Cluster.RecordedNode': unary({
     ...small,
     as: 'recordedNode',

@@ -30,7 +30,7 @@ export const progressRequest = z
       mode: z.enum(PIN_MODES),
       isWrapped: z.literal(true).optional(),
       size: z.enum(['bound', 'declared', 'measured']).optional(),
-      /** The reply waits for the result, and the DAG need not be pinned. Release 1.3.0 ignores this. */
+      /** The reply waits for the result, and the DAG need not be pinned. */
       compare: comparison.optional(),
     }),
   )

@@ -3,17 +3,23 @@ import { type Callers, ifSupported } from '@cluster/rpc'
 import type { PeerMethods } from './methods.ts'
 
 /**
- * What a peer can run, oldest first. These names are stored and sent to other peers. `old` is any release before the
- * last one. `2.0.0` also stands for later releases, and `2.0.0-new` has data that no earlier release has written, so
- * that nobody needs to go back.
+ * What a peer can run, oldest first. These names are stored and sent to other peers. `old` is any release before 2.0.0,
+ * and `2.0.0` also stands for later ones. `2.0.0-new` has data that was created by such a release, or has the latest
+ * format, so that nobody needs to go back to an earlier format.
  */
-export const RELEASES = ['go', 'old', '1.3.0', '2.0.0', '2.0.0-new'] as const
+export const RELEASES = ['go', 'old', '2.0.0', '2.0.0-new'] as const
 export type Release = (typeof RELEASES)[number]
 
-const ACCOUNTS_VERSIONS: Record<Release, number> = { go: 0, old: 2, '1.3.0': 2, '2.0.0': 3, '2.0.0-new': 3 }
+/**
+ * An `old` member gets no log entries until it is upgraded, so it need not delay the first account, which brings
+ * version 2. It does delay `finalize-upgrade`.
+ */
+const ACCOUNTS_VERSIONS: Record<Release, number> = { go: 0, old: 2, '2.0.0': 3, '2.0.0-new': 3 }
 
-/** The latest version of the accounts that a member can apply, or 0. An `old` one takes part again only as 1.3.0 or later. */
+/** The latest version of the accounts that a member allows its cluster to use, or 0. */
 export const accountsVersionOf = (release: Release): number => ACCOUNTS_VERSIONS[release]
+
+export const areOldFeatures = (features: readonly string[]): boolean => !features.includes('accounts-v3')
 
 type Query<T> = (peer: PeerId, options?: AbortOptions) => Promise<T>
 
@@ -28,8 +34,8 @@ export async function queryRelease(
 ): Promise<Release> {
   const features = await ifSupported(remote.features(peer, options))
   if (features === undefined) return (await isServed(remote.clusterId(peer, options))) ? 'old' : 'go'
-  if (features.includes('accounts-v3')) return features.includes('new-data') ? '2.0.0-new' : '2.0.0'
-  return features.includes('pull-blocks') ? '1.3.0' : 'old'
+  if (areOldFeatures(features)) return 'old'
+  return features.includes('new-data') ? '2.0.0-new' : '2.0.0'
 }
 
 /** A starting peer rejects an unknown method before it replies with STARTING. */

@@ -99,9 +99,6 @@ export function peerHandlers(local: () => LocalPeer, early: EarlyHandlers = {}):
 }
 
 const featuresOf = ({ hasNewData, node }: EarlyHandlers): string[] => [
-  'accounts',
-  'site-takedowns',
-  'pull-blocks',
   'accounts-v3',
   ...(hasNewData ? ['new-data'] : []),
   ...(node ? featuresOfNode(node()) : []),

@@ -59,7 +59,7 @@ export const beginUpload: Codec<BeginUpload> = mapped(
   ({ upload, key, bytesMax, verifies }) => ({ upload, key, bytesMax, trusts: !verifies }),
 )
 
-/** The reply to `Upload.Begin`. With any other than `push`, release 1.3.0 would leave it to this peer to fetch the blocks. */
+/** The reply to `Upload.Begin`: the peer takes the upload in batches. Release 2.0.0 expects a text here. */
 export const batchSupport = mapped(text(), () => 'push' as const, String)
 
 const block = struct('ugorji', { cid: field('c', requiredCid()), data: field('d', bytesView({ isImmutable: true })) })

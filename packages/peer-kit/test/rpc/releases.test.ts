@@ -69,7 +69,7 @@ async function start(running: Record<PeerId, string>, disk = new MemoryFiles()) 
 }
 
 it.each(Object.keys(REPLIES))('recognizes %s, also while it is starting', async (release) => {
-  const kind = ['0.0.0', '1.2.0'].includes(release) ? 'old' : release
+  const kind = ['0.0.0', '1.2.0', '1.3.0'].includes(release) ? 'old' : release
   const { remote, state } = await start({ a: release, b: release })
   expect(await remote.releaseOf('a')).toBe(kind)
   state.isStarting = true
@@ -78,7 +78,7 @@ it.each(Object.keys(REPLIES))('recognizes %s, also while it is starting', async 
 
 it('asks a member once per connection, and so notices a downgrade and an upgrade', async () => {
   const { remote, calls, connect } = await start({})
-  for (const release of ['2.0.0', 'go', '1.3.0'] as const) {
+  for (const release of ['2.0.0', 'go', '2.0.0-new'] as const) {
     await connect('a', release)
     calls.length = 0
     expect([await remote.releaseOf('a'), calls]).toEqual([release, []])
@@ -100,16 +100,16 @@ it('discards an answer that was on its way when the member connected again', asy
 it('knows a member that is down after a restart, without a call, but asks one that is up', async () => {
   const disk = new MemoryFiles()
   const before = await start({}, disk)
-  for (const peer of ['a', 'b']) await before.connect(peer, '1.3.0')
+  for (const peer of ['a', 'b']) await before.connect(peer, '2.0.0')
   const { remote, calls } = await start({ b: 'go' }, disk)
-  expect([await remote.accountsVersion('a'), calls]).toEqual([2, []])
+  expect([await remote.accountsVersion('a'), calls]).toEqual([3, []])
   expect(await remote.accountsVersion('b')).toBe(0)
 })
 
 it('neither asks nor saves a stranger, until it is a member', async () => {
   const disk = new MemoryFiles()
   const { remote, releases, calls, connect, members } = await start({}, disk)
-  await connect('d', '1.3.0')
+  await connect('d', '2.0.0')
   expect(calls).toEqual([])
   await remote.releaseOf('d')
   await settle()
@@ -117,22 +117,28 @@ it('neither asks nor saves a stranger, until it is a member', async () => {
   members.push('d')
   releases.refresh()
   await settle()
-  expect(disk.texts.get('peer-releases.json')).toBe('{"peers":{"d":"1.3.0"}}\n')
+  expect(disk.texts.get('peer-releases.json')).toBe('{"peers":{"d":"2.0.0"}}\n')
+})
+
+it('drops the record of a member of 1.3.0 at the start, even if no other record changes', async () => {
+  const disk = diskWith({ a: '2.0.0', b: '1.3.0' })
+  await start({}, disk)
+  expect(disk.texts.get('peer-releases.json')).toBe('{"peers":{"a":"2.0.0"}}\n')
 })
 
 it('takes the oldest release that the others have recorded for a member that it has never met', async () => {
-  const { remote, state } = await start({ a: '1.3.0', b: '1.3.0' })
+  const { remote, state } = await start({ a: '2.0.0', b: '2.0.0' })
   await expect(remote.releaseOf('c')).rejects.toMatchObject({ code: 'PEER_UNREACHABLE' })
-  state.known = { a: '2.0.0', b: '1.3.0' }
-  expect(await remote.releaseOf('c')).toBe('1.3.0')
+  state.known = { a: '2.0.0-new', b: '2.0.0' }
+  expect(await remote.releaseOf('c')).toBe('2.0.0')
 })
 
 it('uses the record of a connected member that does not respond', async () => {
-  const { remote, state, deps } = await start({ a: '2.0.0' }, diskWith({ a: '1.3.0' }))
+  const { remote, state, deps } = await start({ a: '2.0.0-new' }, diskWith({ a: '2.0.0' }))
   state.delay = new Promise(() => {})
   const release = remote.releaseOf('a')
   await deps.clock.advance(3_000)
-  expect(await release).toBe('1.3.0')
+  expect(await release).toBe('2.0.0')
 })
 
 it('names the Go members, also if they are down, and leaves out unknown ones', async () => {

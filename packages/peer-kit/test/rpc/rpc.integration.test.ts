@@ -535,7 +535,7 @@ describe('peer RPC', () => {
     await expect(remote.prepareAccountsUpgrade(to)).resolves.toBeUndefined()
     expect(await remote.accountsVersion(to)).toBe(3)
     expect([await remote.releaseOf(to), await remote.recordedRelease(to, to)]).toEqual(['2.0.0', '1.1.0'])
-    expect(await remote.features(to)).toContain('site-takedowns')
+    expect(await remote.features(to)).toContain('accounts-v3')
     expect(await remote.webhooks(to, 'events')).toBe('about events')
     expect(await remote.overview(to)).toEqual(OVERVIEW)
     expect(await remote.replication(to)).toEqual(REPLICATION)

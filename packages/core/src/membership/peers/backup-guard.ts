@@ -31,7 +31,7 @@ export interface BackupGuardDeps extends MemberRecordsDeps {
   readonly consensus: Pick<ConsensusSession, 'pinset' | 'accountLog' | 'peers'>
   readonly policy: Pick<ConsensusPolicy, 'catchUp' | 'sync' | 'changesMembers' | 'findsPeersByMetrics' | 'mayWrite'>
   readonly ipfs: Pick<IpfsPort, 'refusesStrangers'>
-  readonly remote: Pick<RemotePeers, 'features' | 'id' | 'overview' | 'recordedNode'>
+  readonly remote: Pick<RemotePeers, 'features' | 'id' | 'recordedNode'>
   /** All connected peers, whether or not they are members. */
   readonly connected: () => readonly PeerId[]
   readonly peerNames: Pick<PeerNames, 'nameOf'>
