@@ -7,7 +7,7 @@ import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { expectFits } from '../src/layout.ts'
 import type { Peer } from '../src/peer.ts'
-import { addText, allocations, cidOf, pin, unpin } from '../src/pins.ts'
+import { addText, allocations, unpin } from '../src/pins.ts'
 
 const VERSIONS = 7
 const UPLOADS = ['letter.docx', 'tax return 2026.pdf', 'holiday.jpg']
@@ -38,11 +38,6 @@ describe('the dashboard of a cluster with uploads, a site and a backup', NEEDS_C
     write('Documents/work/2026', 'diary.txt', `day ${day}`)
     return peer.ctlOk('save', `--keep=${VERSIONS}`, '--name=Documents', join(cluster.folder, 'Documents'))
   }
-  /** Older releases of ipfs-cluster-ctl have left such pins. A peer no longer accepts them from an upload. */
-  const addTemporary = async (text: string) => {
-    await pin(peer, cidOf(text), '?name=upload%20for%20Documents&meta-publish-upload=Documents&expire-in=1h')
-    return cidOf(text)
-  }
 
   beforeAll(async () => {
     cluster = running.use(await TestCluster.create())
@@ -53,7 +48,6 @@ describe('the dashboard of a cluster with uploads, a site and a backup', NEEDS_C
     write('blog', 'index.html', '<h1>Blog</h1>')
     await peer.ctlOk('publish', '--name=blog', join(cluster.folder, 'blog'))
     for (let day = 0; day < VERSIONS; day++) await backUp(day)
-    await addTemporary('interrupted')
     page = await running.use(await openBrowser()).newPage({ viewport: { width: 1280, height: 900 } })
     page.setDefaultTimeout(20_000)
     page.on('pageerror', (err) => errors.push(err.message))
@@ -61,8 +55,8 @@ describe('the dashboard of a cluster with uploads, a site and a backup', NEEDS_C
 
   afterAll(() => running.disposeAsync())
 
-  it('counts neither records nor temporary pins', async () => {
-    expect((await allocations(peer)).size).toBe(PINS + 2)
+  it('counts no records', async () => {
+    expect((await allocations(peer)).size).toBe(PINS + 1)
     await open('')
     await expect.poll(overviewCount).toBe(String(PINS))
     await open('pins')
@@ -73,7 +67,6 @@ describe('the dashboard of a cluster with uploads, a site and a backup', NEEDS_C
     await open('')
     await expect.poll(activity).toHaveLength(10)
     const [before, oldest] = [await activity(), (await versions()).at(-1)]
-    await unpin(peer, await addTemporary('finished'))
     await backUp(VERSIONS)
     await expect.poll(() => allocations(peer)).not.toContain(oldest)
     await unpin(peer, await addText(peer, 'note', 'note', '&name=note'))

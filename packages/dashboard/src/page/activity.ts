@@ -1,4 +1,4 @@
-import { ADMIN_ACCOUNT, isRecord, kindOf, millisOf, type Pin, pinViews, type StateChange } from '@cluster/interface'
+import { ADMIN_ACCOUNT, millisOf, type Pin, pinViews, type StateChange } from '@cluster/interface'
 
 export interface SeenChange {
   readonly change: StateChange
@@ -11,9 +11,6 @@ export interface SeenChange {
 const MAX_CHANGES = 50
 /** A pin is no longer new at this age. */
 const NEW_MS = 60_000
-
-/** Whether the cluster has made the pin for its own use: a record, or the temporary pin of an upload. */
-export const isInternal = (pin: Pin): boolean => isRecord(pin) || kindOf(pin) === 'upload'
 
 /** Whether the pin is a version of one of the administrators' named pins. */
 export const isVersion = (pin: Pin): boolean => pinViews(pin).requesters.includes(ADMIN_ACCOUNT)

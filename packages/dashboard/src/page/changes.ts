@@ -1,6 +1,7 @@
 import {
   type ClusterOverview,
   holdsOnlyObjects,
+  isRecord,
   millisOf,
   PinKey,
   PinType,
@@ -9,7 +10,7 @@ import {
 } from '@cluster/interface'
 import { effect, signal } from '@preact/signals'
 import { useMemo } from 'preact/hooks'
-import { cidOf, isInternal, type SeenChange, withChange, withEarlierChange } from './activity.ts'
+import { cidOf, type SeenChange, withChange, withEarlierChange } from './activity.ts'
 import { SORTED_MAX } from './pin-source.ts'
 import { needsLogin, server } from './server.ts'
 
@@ -22,24 +23,25 @@ const BACKFILL = 12
 /** How many earlier changes are searched for the repairs among those. */
 const LOOK_BACK = 500
 const RETRY_MS = 2_000
-/** The most internal pins of each kind that the page lists when it is opened. */
-const INTERNAL_MAX = 10_000
+/** The most records of each kind that the page lists when it is opened. */
+const RECORDS_MAX = 10_000
+const OBJECTS_MAX = 10_000
 
 /** The latest changes of the pinset, newest first. */
 export const changes = signal<readonly SeenChange[]>([])
 
-/** The CIDs of the internal pins. The change that unpins one has only its CID. */
-let internal = new Set<string>()
+/** The CIDs of the records, such as sites. The change that unpins one has only its CID. */
+let records = new Set<string>()
 /** Counts the attempts to list them. */
 const listings = signal(0)
 /** The CIDs that have lately been pinned for objects. There may be millions of older ones. */
 const ofObjects = new Set<string>()
 
-/** The number of pins, except for the internal ones. Undefined until the page has tried to list those. */
+/** The number of pins, except for the records. Undefined until the page has tried to list those. */
 export const usePinCount = (overview: ClusterOverview): number | undefined =>
   // The set follows each change at once, so it is read only when the overview is as recent.
   useMemo(
-    () => (listings.value === 0 ? undefined : Math.max(0, overview.pins - internal.size)),
+    () => (listings.value === 0 ? undefined : Math.max(0, overview.pins - records.size)),
     [overview, listings.value],
   )
 
@@ -68,7 +70,7 @@ export async function followChanges(): Promise<never> {
     try {
       if (since === undefined || openedAt === undefined) {
         const { appliedIndex } = await server.ready({ signal: hidden.signal })
-        const isSmall = await listInternal(hidden.signal)
+        const isSmall = await listRecords(hidden.signal)
         const before = isSmall ? await latestPins(hidden.signal) : undefined
         openedAt = appliedIndex
         isListed = before !== undefined
@@ -78,7 +80,7 @@ export async function followChanges(): Promise<never> {
       for await (const change of server.changes({ since, signal: hidden.signal })) {
         since = change.index
         receive(change, change.index > openedAt ? Date.now() : undefined, isListed)
-        if (change.type === 'replaced' && change.index > openedAt) await listInternal(hidden.signal)
+        if (change.type === 'replaced' && change.index > openedAt) await listRecords(hidden.signal)
       }
     } catch {
       listings.value ||= 1
@@ -96,10 +98,10 @@ function receive(change: StateChange, seenAt: number | undefined, isListed: bool
     return
   }
   const cid = cidOf(change) ?? ''
-  const wasInternal = internal.delete(cid)
+  const wasRecord = records.delete(cid)
   const isOfObject = noteObject(change, cid)
-  if (change.type === 'pin' && isInternal(change.pin)) internal.add(cid)
-  else if (!isOfObject && (change.type !== 'unpin' || !wasInternal))
+  if (change.type === 'pin' && isRecord(change.pin)) records.add(cid)
+  else if (!isOfObject && (change.type !== 'unpin' || !wasRecord))
     changes.value = withChange(changes.value, { change, seenAt })
   if (seenAt !== undefined) for (const listener of listeners) listener(change, isOfObject)
 }
@@ -109,25 +111,22 @@ function noteObject(change: StateChange, cid: string): boolean {
   const wasOfObject = ofObjects.delete(cid)
   if (change.type !== 'pin') return wasOfObject
   if (!holdsOnlyObjects(change.pin)) return false
-  if (ofObjects.size >= INTERNAL_MAX) ofObjects.clear()
+  if (ofObjects.size >= OBJECTS_MAX) ofObjects.clear()
   ofObjects.add(cid)
   return true
 }
 
 /** Returns whether the pinset is small enough to be searched and sorted quickly. */
-async function listInternal(signal: AbortSignal): Promise<boolean> {
+async function listRecords(signal: AbortSignal): Promise<boolean> {
   const isSmall = (await server.overview({ signal })).pins <= SORTED_MAX
-  // Records are in an index. Temporary pins take a scan.
-  const selections = [
-    ...RECORD_KINDS.map((kind) => ({ metadata: { [PinKey.recordKind]: kind } })),
-    ...(isSmall ? [{ search: PinKey.uploadFor }] : []),
-  ]
   const lists = await Promise.all(
-    selections.map((each) =>
-      Array.fromAsync(server.allocations(PinType.all, { ...each, limit: INTERNAL_MAX, signal })),
+    RECORD_KINDS.map((kind) =>
+      Array.fromAsync(
+        server.allocations(PinType.all, { metadata: { [PinKey.recordKind]: kind }, limit: RECORDS_MAX, signal }),
+      ),
     ),
   )
-  internal = new Set(lists.flat().flatMap((pin) => (isInternal(pin) ? pin.cid : [])))
+  records = new Set(lists.flat().flatMap((pin) => (isRecord(pin) ? pin.cid : [])))
   listings.value++
   return isSmall
 }
@@ -143,7 +142,7 @@ async function latestPins(signal: AbortSignal): Promise<readonly SeenChange[]> {
     }),
   )
   return pins
-    .filter((pin) => !isInternal(pin))
+    .filter((pin) => !isRecord(pin))
     .map((pin) => ({ change: { type: 'pin', index: 0, pin }, seenAt: undefined }))
 }
 

@@ -1,8 +1,7 @@
-import { type ClusterOverview, millisOf, type PeerInfo, type PeerOverview, PinType } from '@cluster/interface'
+import { type ClusterOverview, isRecord, millisOf, type PeerInfo, type PeerOverview, PinType } from '@cluster/interface'
 import { useContext, useState } from 'preact/hooks'
 import { ago, dateTime, number, peerName } from '../format.ts'
 import { isCrdt } from '../health/peers.ts'
-import { isInternal } from './activity.ts'
 import { ActivityCharts, StorageChart } from './charts/charts.tsx'
 import { Badge, Empty, Icon, Panel } from './components.tsx'
 import { ActionButton, CopyButton, Field } from './controls.tsx'
@@ -67,7 +66,7 @@ const Metrics = ({ peer }: { peer: string }) => {
 
 async function countPins(holder: string, signal: AbortSignal): Promise<number> {
   let count = 0
-  for await (const pin of longRunningClient.allocations(PinType.all, { holder, signal })) if (!isInternal(pin)) count++
+  for await (const pin of longRunningClient.allocations(PinType.all, { holder, signal })) if (!isRecord(pin)) count++
   return count
 }
 

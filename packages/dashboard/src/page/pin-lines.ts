@@ -13,7 +13,6 @@ export interface PinRow {
   readonly isVersion?: boolean
   /** Set if the row comes from the versions of a name, and so says nothing about the pin of its CID. */
   readonly isOnlyVersion?: boolean
-  readonly isTemporary?: boolean
   readonly expireAt: bigint | undefined
   readonly size: number | undefined
 }
@@ -45,7 +44,6 @@ export function linesByName(rows: readonly PinRow[], { complete, isOpen }: Group
   const groups: { name: string; at: number; rows: PinRow[] }[] = []
   const byName = new Map<string, PinRow[]>()
   for (const [at, row] of rows.entries()) {
-    if (row.isTemporary) continue
     if (row.names.length === 0) groups.push({ name: '', at, rows: [row] })
     for (const name of row.names) {
       const group = byName.get(name) ?? []

@@ -1,7 +1,7 @@
 import {
   dateOf,
   type GlobalPinInfo,
-  kindOf,
+  isRecord,
   millisOf,
   nameHolderOf,
   nanosOf,
@@ -15,7 +15,7 @@ import {
 } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import { signal } from '@preact/signals'
-import { isInternal, isVersion } from './activity.ts'
+import { isVersion } from './activity.ts'
 import { lineOf, linesByName, type PinLine, type PinRow, type PlacedLine } from './pin-lines.ts'
 import { FAILED, replicaStatusOf } from './replica-status.ts'
 
@@ -98,8 +98,7 @@ export async function* matchingPins(server: PinLists, filter: PinFilter): AsyncI
   if (cids)
     for await (const { cid } of server.statusAll(statusMaskOf(filter), { ...criteria, ...replicasOf(filter) }))
       cids.add(cid)
-  for await (const pin of server.allocations(PinType.all, criteria))
-    if (cids?.has(pin.cid) ?? !isInternal(pin)) yield pin
+  for await (const pin of server.allocations(PinType.all, criteria)) if (cids?.has(pin.cid) ?? !isRecord(pin)) yield pin
 }
 
 /**
@@ -186,7 +185,7 @@ export class PinSource {
   }
 
   get #lines(): readonly PlacedLine[] {
-    this.#cachedLines ??= linesByName(this.#loadedRows, {
+    this.#cachedLines ??= linesByName(this.loaded, {
       complete: (name, rows) => this.#withVersions(name, rows),
       isOpen: (name) => this.isOpen(name),
     })
@@ -252,10 +251,6 @@ export class PinSource {
 
   /** All pins loaded so far. */
   get loaded(): readonly PinRow[] {
-    return this.#isByName ? this.#loadedRows.filter((row) => !row.isTemporary) : this.#loadedRows
-  }
-
-  get #loadedRows(): readonly PinRow[] {
     return [...[...this.#pages.values()].flat(), ...this.#found]
   }
 
@@ -464,7 +459,6 @@ const rowOf = (pin: SizedPin): PinRow => ({
   addedAt: nameHolderOf(pin).addedAt,
   date: nameHolderOf(pin).date,
   isVersion: isVersion(pin),
-  isTemporary: kindOf(pin) === 'upload',
   expireAt: pin.expireAt,
   size: pin.size,
 })
