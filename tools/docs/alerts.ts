@@ -51,14 +51,6 @@ unless on (${CLUSTER}, peer_id) (instance:ipfscluster:info and on (${TARGET}) up
     fix: 'Run `ipfs-cluster-service doctor` on that peer. Start it, or open port 9096 between the machines.',
   },
   {
-    name: 'ClusterConditionsMissing',
-    severity: 'warning',
-    about: 'instance',
-    expr: `ipfscluster_pins_under_replicated unless on (${TARGET}) ipfscluster_condition`,
-    meaning: 'A peer exports no conditions, so most of these rules do not cover it.',
-    fix: 'Upgrade the peer, or use the rules of its release.',
-  },
-  {
     name: 'ClusterDiskFull',
     severity: 'warning',
     delayMinutes: 60,

@@ -1,4 +1,4 @@
-import { type Bucket, type Pin, pinHasText } from '@cluster/interface'
+import type { Bucket } from '@cluster/interface'
 import { type RestClient, RestError, type SelectionOptions } from '@cluster/rest-api/client'
 import { accountAdvice } from './account-names.ts'
 import type { SelectionFlagValues } from './arguments.ts'
@@ -20,27 +20,6 @@ export function refuseFilters(flags: SelectionFlagValues, args: readonly unknown
   const flag = hasFilter ? 'filter' : FILTER_FLAGS.find((name) => [flags[name]].flat().some(Boolean))
   if (flag !== undefined && args.length > 0)
     throw new ClientError('', `--${flag} filters the whole pinset and cannot be combined with CIDs or names`)
-}
-
-/**
- * Fails a listing if the peer has not searched. Release 1.3.0 matches any
- * part of a CID. That shows in the first item that does not match.
- */
-export function checkSearch<T extends Pick<Pin, 'cid' | 'name' | 'metadata'>>(
-  items: AsyncIterable<T>,
-  { search }: SearchFlags,
-): AsyncIterable<T> {
-  if (!search) return items
-  return (async function* () {
-    for await (const item of items) {
-      if (!pinHasText(item, search))
-        throw new RestError(
-          501,
-          'the contacted peer matches --search inside CIDs: it runs release 1.3.0. Upgrade it, or select another peer with --host',
-        )
-      yield item
-    }
-  })()
 }
 
 /** Whether an error is how a Go peer answers a list option that it does not know. */

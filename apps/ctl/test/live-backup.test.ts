@@ -182,14 +182,8 @@ describe('the next night', () => {
   })
 })
 
-const LACKS_IN_1_3_0 = [
-  new RestError(400, 'the upload is incomplete: it lacks block a, and no peer has that block', 'BAD_REQUEST'),
-  new RestError(503, 'the upload is incomplete: it lacks block b, and a peer is down', 'CONTENT_UNAVAILABLE'),
-]
-
 it.each([
   ['sends a block again that the cluster has lost', [lacks('a'), lacks('b')], 3, true],
-  ['sends a block again that a peer of 1.3.0 has lost', LACKS_IN_1_3_0, 3, true],
   ['gives up if the cluster keeps losing blocks', [...'abcde'].map(lacks), 4, false],
   ['gives up if sending a block has not helped', [lacks('a'), lacks('a')], 2, false],
   ['does not repeat a refused upload', [new RestError(400, 'no', 'BAD_REQUEST')], 1, false],

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { Readable } from 'node:stream'
-import { nanosOf, PinType, pinOf, withNamedPins } from '@cluster/interface'
+import { nanosOf, pinOf, withNamedPins } from '@cluster/interface'
 import { comparable } from '@cluster/pinset/import-plan'
 import { createClient } from '@cluster/rest-api/client'
 import { describe, expect, it } from 'vitest'
@@ -8,7 +8,6 @@ import { shellWord } from '../src/format/shell.ts'
 import { pinsIn, textOf } from '../src/import/file-pins.ts'
 import { Layout } from '../src/import/layout.ts'
 import { resolveContent } from '../src/pin-names.ts'
-import { checkSearch } from '../src/pin-search.ts'
 import { similarName } from '../src/similar-name.ts'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'
@@ -180,14 +179,6 @@ describe.each(['pin ls', 'status'])('%s', (command) => {
     expect([await day('UTC'), await day('Asia/Tokyo')]).toEqual([[B], [A]])
     expect((await ctl(`${command} --after 2026-02-30`)).code).toBe(1)
   })
-})
-
-it('a search fails if the peer lists what does not match', async () => {
-  const { session } = await setUp('Tax return 2025', 'photos')
-  const unfiltered = session.client.allocations(PinType.all)
-  await expect(Array.fromAsync(checkSearch(unfiltered, { search: 'tax' }))).rejects.toThrow(
-    'matches --search inside CIDs',
-  )
 })
 
 it('an import neither copies nor compares a borrowed name', () => {

@@ -39,7 +39,7 @@ async function serve(refusal?: string) {
 it('replication prints the default of each peer, and where it comes from', async () => {
   expect((await (await serve()).run()).stdout).toBe(`Default replication: all
 attic | all | from the cluster, in place of 2-3 in its service.json
-gopher | ? | always from its service.json: it is a Go peer or an older release
+gopher | ? | always from its service.json: it is a Go peer
 laptop | ? | it does not respond
 `)
 })
@@ -53,7 +53,7 @@ Unchanged: 1 pin with other factors
 Their replicas: about 300 MB -> 200 MB
 Free now: 50 MB on 3 peers
 Not responding, and will follow when back: laptop
-Go peers and older releases keep the default in their own service.json: gopher
+Go peers keep the default in their own service.json: gopher
 `)
   expect([code, stderr, calls]).toEqual([1, expect.stringContaining('it does not fit'), []])
 })

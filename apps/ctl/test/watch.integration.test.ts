@@ -107,7 +107,7 @@ it('peers rm warns about last replicas before the removal, and reports what it i
     async *peerRemoval() {
       yield [{ ...WAITING, lastReplicas }]
       await eventually(() => expect(stderrSoFar()).toContain('last replica'))
-      yield [{ ...WAITING, lastReplicas, waitingFor: 'a quorum' }]
+      yield [{ ...WAITING, lastReplicas, stall: { cause: 'no quorum', fix: 'Start a peer.' } }]
       yield [{ ...DONE, moved: 0, lastReplicas }]
     },
   })
@@ -115,6 +115,6 @@ it('peers rm warns about last replicas before the removal, and reports what it i
     code: 0,
     stderr:
       'WARNING: 1 pin may lose its last replica: no other peer has confirmed that it holds a replica\n' +
-      `    - ${CID} | big: only this peer holds it\nwaiting for: a quorum\n`,
+      `    - ${CID} | big: only this peer holds it\nstalled: no quorum\nFix: Start a peer.\n`,
   })
 })

@@ -94,7 +94,7 @@ function lossOf(good: StoredRequest, metadata: Metadata): string | undefined {
   const [before, now] = [pinMarks(good), pinMarks({ metadata })]
   const ifMostLost = (had: number | undefined, has: number | undefined, unit: string) =>
     had !== undefined && has !== undefined && 2 * has < had ? `it has ${has} of ${had} ${unit}` : []
-  // ctl 1.3.0 reports neither files nor mount points.
+  // The backup of a stream reports neither files nor mount points.
   const knowsMounts = now.savedFiles !== undefined
   const unmounted = knowsMounts ? before.savedMounts.filter((path) => !now.savedMounts.includes(path)) : []
   const losses = [
@@ -115,7 +115,7 @@ function lossOf(good: StoredRequest, metadata: Metadata): string | undefined {
 export function withVersionMarks(marked: Metadata, given: AddOptions, { isIncomplete }: { isIncomplete: boolean }) {
   const { [PinKey.incomplete]: _, ...metadata }: Record<string, string> = marked
   if (isIncomplete) metadata[PinKey.incomplete] = 'true'
-  // The upload has asked for its hidden entries, which is all that ctl 1.3.0 says of `publish --hidden`.
+  // On an upload that is to be published, `hidden=true` also allows the gateway to serve the hidden entries.
   if (given.hidden && pinMarks(given).isFromPublish) metadata[PinKey.publishHidden] = 'true'
   return metadata
 }

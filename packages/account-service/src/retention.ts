@@ -106,7 +106,7 @@ export function withRetention(deps: AccountDeps, next: RequestRecord, policy: Re
   return { ...next, keep, metadata }
 }
 
-/** Content that returns is still the version of the periods that it was kept for. */
+/** If a version becomes the newest again, it keeps its earlier dates, and so still stands for those days and weeks. */
 function datesOf(next: RequestRecord, versions: readonly StoredRequest[]): string {
   const same = versions.find((version) => version.id === next.id && isUnreleased(version))
   if (same === undefined) return `${next.createdAt}`
@@ -119,7 +119,7 @@ function datesOf(next: RequestRecord, versions: readonly StoredRequest[]): strin
 
 /**
  * Removes the versions that the policy does not keep, oldest first. The leader calls this when a version is pinned, and
- * any peer when it has added one, so that a leader that has failed or runs 1.3.0 only delays it.
+ * any peer when it has added one, so that a leader that has failed only delays it.
  */
 export async function releaseOutdated(
   deps: AccountDeps,

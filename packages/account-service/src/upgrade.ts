@@ -36,7 +36,7 @@ export class AccountsUpgrade {
     await policy.catchUp(options)
     if (!tables.isEnabled) {
       if (await this.#isNewCluster(options)) await this.#trySwitch(ACCOUNTS_VERSION, options)
-      // Release 1.3.0 does this too, so it rules out no downgrade.
+      // Any other cluster gets version 2, which rules out no downgrade.
       await this.#trySwitch(2, options)
     }
     if (tables.version < needed)

@@ -35,6 +35,7 @@ export const dataFormatFor = (version: number): number => version + 2
 
 const switchRequest = z.object({
   type: z.enum(['upgrade', 'finalize']),
+  /** Release 2.0.0 leaves out a 2. */
   version: z.int().min(2).max(ACCOUNTS_VERSION).default(2),
 })
 
@@ -45,9 +46,8 @@ const switchRequest = z.object({
  */
 export type SwitchRequest = z.infer<typeof switchRequest>
 
-/** Leaders up to 1.3.0 compare the whole text, which has no version. */
-export const encodeSwitchRequest = ({ type, version }: SwitchRequest): string =>
-  JSON.stringify(version === 2 ? { type } : { type, version })
+/** `type` must be the first key, by which the leader recognizes a request. */
+export const encodeSwitchRequest = ({ type, version }: SwitchRequest): string => JSON.stringify({ type, version })
 
 export const parseSwitchRequest = (text: string): SwitchRequest | undefined =>
   /^\{"type":"(upgrade|finalize)"/.test(text) ? switchRequest.safeParse(JSON.parse(text)).data : undefined

@@ -58,12 +58,6 @@ describe('drain and removal messages', () => {
     expect(stallText(stall)).toBe('Stalled: moves are paused. Resume them.')
     expect(removalText('b', { ...nothing, isRemoved: false, waitingFor: stall.cause, stall })).not.toContain('paused')
   })
-
-  test('say what the operation is waiting for', () => {
-    expect(removalText('b', { ...nothing, isRemoved: false, moved: 1, pending: 2, waitingFor: 'a quorum' })).toBe(
-      '1 pin was reallocated to other peers. This peer must keep 2 pins until other peers have confirmed their replicas. Waiting for: a quorum.',
-    )
-  })
 })
 
 test('tracks both directions of a link', () => {

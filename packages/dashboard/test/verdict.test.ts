@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { quorumText } from '../src/health/peers.ts'
 import { verdictOf } from '../src/health/verdict.ts'
 
-/** These overviews have no `conditions`, like those of release 1.1. */
+/** These overviews have no `conditions`, so the verdict evaluates them. */
 const findingsOf = (overview: ClusterOverview, now: number) => verdictOf(overview, now).findings
 const NOW = Date.parse('2026-01-02T00:00:00Z')
 const peer = (name: string, changes: Partial<PeerOverview> = {}): PeerOverview => ({
@@ -82,10 +82,6 @@ test.each<[string, ClusterOverview]>([
   ['b is unreachable', cluster(peer('a'), peer('b', unreachable))],
   ['IPFS on b is unreachable: refused', cluster(peer('a'), peer('b', { ipfsError: 'refused' }))],
   ['b has only 4% of its space left', cluster(peer('a'), peer('b', { usedBytes: 96n, freeBytes: 4n }))],
-  [
-    'b refuses new pins: low',
-    cluster(peer('b', { alerts: [{ name: 'state_disk_low', peer: 'id of b', value: 'low' }] })),
-  ],
   ['b is full', cluster(peer('a'), peer('b', { state: 'full', usedBytes: 96n, freeBytes: 4n }))],
   ['2 pins are under-replicated', { ...cluster(peer('a')), replicas: { underReplicated: 2, unavailable: 0 } }],
   ['3 pins are unavailable', { ...cluster(peer('a')), replicas: { underReplicated: 3, unavailable: 3 } }],

@@ -23,13 +23,7 @@ const INSTANCE_DIGITS = 16
  * since the Unix epoch.
  */
 const TIME_DIGITS = 11
-/**
- * The earliest plausible start time of a process. If an agent version contains an earlier time, that time is ignored.
- *
- * Release 0.0.0 puts random digits in the agent version instead of a start time. Those digits usually decode to a
- * time centuries in the future. A process of that release therefore appears to have started last, and is told to exit
- * if its identity is duplicated. It keeps running anyway, because it does not support that notification.
- */
+/** The earliest plausible start time of a process. If an agent version contains an earlier time, that time is ignored. */
 const FIRST_TIME = Date.UTC(2026, 11)
 
 /**

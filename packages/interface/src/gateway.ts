@@ -122,7 +122,7 @@ export interface GatewayInfo {
   readonly domains?: readonly string[] | undefined
   /** Whether it serves only sites and the CIDs that were published without one. */
   readonly isPublishedOnly?: boolean | undefined
-  /** Whether the peer checks content before it becomes public. Releases up to 1.3.0 do not. */
+  /** The peer checks content before it becomes public. Without this, the ctl of 2.0.0 publishes no stored content. */
   readonly checksContent?: boolean | undefined
 }
 

@@ -115,12 +115,12 @@ export interface ClusterOverview {
    * free space is unknown.
    */
   readonly usableBytes?: bigint
-  /** How much of that fits in one pin, which each of its peers has to store whole. Also missing up to release 1.3.0. */
+  /** How much of that fits in one pin, which each of its peers has to store whole. */
   readonly largestPinBytes?: bigint
-  /** Missing until the peer has been ready, and up to release 1.3.0. */
+  /** Missing until the peer has been ready. */
   readonly writes?: WriteCapacity
   readonly peers: readonly PeerOverview[]
-  /** Missing up to release 1.1. */
+  /** A peer always sends them. */
   readonly conditions?: readonly Condition[]
 }
 

@@ -1,6 +1,6 @@
 /**
- * While the administrators pin this CID, they accept backups on IPFS nodes that serve strangers. It is an ordinary pin,
- * so that peers of 1.3.0 can store it before they are upgraded. The CID inlines the name, and must never change.
+ * While the administrators pin this CID, they accept backups on IPFS nodes that serve strangers. It is an ordinary pin.
+ * The CID inlines the name, and must never change.
  */
 export const PUBLIC_BACKUPS = {
   cid: 'bafkqaftqovrgy2ldebrgcy3lovyhgidbnrwg653fmq',

@@ -50,12 +50,12 @@ export interface ReplicaHealth {
   readonly inProgress?: number
   /**
    * The fewest confirmed replicas of any pin, apart from those in `copying`. Only among the faults. Missing
-   * if no pin needs replicas, and up to release 1.3.0.
+   * if no pin needs replicas.
    */
   readonly fewestReplicas?: number
   /** The new pins whose first replica is on its way. Missing if there are none. */
   readonly copying?: number
-  /** Only from `replicaHealth`, whose own counts include the pins in progress. Missing up to release 1.2. */
+  /** Only from `replicaHealth`, whose own counts include the pins in progress. */
   readonly faults?: Omit<ReplicaHealth, 'faults'>
   /** Pins that have their minimum, but fewer replicas than their maximum and than there are peers. */
   readonly degraded?: number

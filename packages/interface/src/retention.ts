@@ -79,7 +79,7 @@ type Version = Pick<PinRequest, 'createdAt' | 'metadata' | 'status' | 'keep'>
 /** The policy of a name. Its versions are newest first. */
 export function retentionOf(versions: readonly Pick<Version, 'keep' | 'metadata'>[]): Retention {
   const { keep = 1, metadata = {} } = versions[0] ?? {}
-  // A peer of 1.3.0 passes on only `keep` to a new version.
+  // A version that release 1.3.0 has stored lacks the policy's mark, which an older one with the same `keep` may have.
   for (const version of versions) {
     if (version.keep !== keep) break
     const marked = readRetention(pinMarks(version).retention ?? '')

@@ -155,7 +155,7 @@ describe('pooled streams of streaming calls', () => {
     await expect(collect(client.stream(peer, 'Echo.Double', [1]))).rejects.toMatchObject({ code: 'RPC_LOST' })
   })
 
-  test('are not used with earlier releases, which only reuse the streams of unary calls', async () => {
+  test('are not used with a peer that is only known to reuse the streams of unary calls', async () => {
     const echo = await start()
     await echo.hosts[1]?.unhandle(keptStreamingProtocol(PROTOCOL))
     const speaks = (_: string, protocol: string) => protocol === keptProtocol(PROTOCOL)

@@ -12,8 +12,7 @@ export const question = z.union([
 export type Question = z.infer<typeof question>
 
 const answer = z.object({
-  /** Missing if the peer does not have the endpoint. */
-  /** The state of each ID. The last release reads this name. */
+  /** The state of each ID. Missing if the peer does not have the endpoint. Release 2.0.0 reads this name. */
   claims: z.array(z.enum(['waiting', 'finished', 'unknown'])).optional(),
   startsAt: z.int().min(0).max(8e15).optional(),
 })

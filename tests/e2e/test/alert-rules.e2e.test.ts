@@ -68,8 +68,6 @@ const CASES: readonly Case[] = [
     ['PinsFail'],
   ],
   ['a pin fails on a Go peer', { 'pins_pin_error@a': 1 }, ['PinsFail']],
-  ['a peer runs an earlier release', { 'pins_under_replicated@a': 0 }, ['ConditionsMissing']],
-  ['a peer runs this release', { 'pins_under_replicated@a': 0, ...condition('PinsScarce', 'a', 0) }, []],
   ['the disk fills', disk('450-1x30'), ['DiskFull']],
   ['an empty disk gets an import', disk('1000-1x30'), []],
   ['the informer reports the repository size', { ...disk(400), 'informer_disk@a': -600 }, []],

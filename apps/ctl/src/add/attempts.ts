@@ -12,12 +12,6 @@ export interface Attempts {
   mustRestart?(): boolean
 }
 
-/** A peer of 1.3.0 names the block only in the message. */
-function blockNamedBy({ missingBlock, code, message }: RestError): string | undefined {
-  if (missingBlock !== undefined || (code !== 'BAD_REQUEST' && code !== 'CONTENT_UNAVAILABLE')) return missingBlock
-  return / is incomplete: it lacks block (\w+)/.exec(message)?.[1]
-}
-
 export async function withResends<T>(attempts: Attempts, upload: () => Promise<T>): Promise<T> {
   const lacked = new Set<string>()
   for (let attempt = 1; ; attempt++) {
@@ -25,7 +19,7 @@ export async function withResends<T>(attempts: Attempts, upload: () => Promise<T
       return await upload()
     } catch (err) {
       if (attempt === ATTEMPTS_MAX) throw err
-      const cid = err instanceof RestError ? blockNamedBy(err) : undefined
+      const cid = err instanceof RestError ? err.missingBlock : undefined
       // A block that is lacking again is not in the input either, as with an incomplete CAR file.
       if (cid !== undefined && !lacked.has(cid) && attempts.prepareResend()) {
         lacked.add(cid)

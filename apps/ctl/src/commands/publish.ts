@@ -42,15 +42,13 @@ import { storedContent } from '../publish/stored.ts'
 import { NO_GATEWAY, NO_SUBDOMAINS, requireCidUrls, SUBDOMAINS_FIX, urlsOf } from '../publish/urls.ts'
 import { requireRaft, requireScopes, VERSION_SCOPES } from '../requirements.ts'
 import { StatusLine } from '../status-line.ts'
-import { requireGateway, requireRoute } from '../unknown-route.ts'
+import { requireGateway } from '../unknown-route.ts'
 import { UploadProgress } from '../upload-progress.ts'
 import { yesFlag } from '../versions/confirm-keep.ts'
 import { versionIdOf } from '../wait.ts'
-import type { Session } from './base-command.ts'
 import { failIfIncomplete, ignoreFlags, replicationFlag, UploadCommand } from './upload-command.ts'
 
 /** Any CID does to find out whether a peer lists shares. */
-const EMPTY_CID = 'bafkqaaa'
 
 const UNFINISHED =
   'An existing site switches to this version once it is replicated. Run the command again then, to finish and get the URL'
@@ -133,9 +131,9 @@ $ ipfs-cluster-ctl sites rollback blog`
       'publish',
       scopes.filter((scope) => local || scope !== 'add'),
     )
-    if (expiresAt !== undefined) await requireExpiry(session, gateway)
+    if (expiresAt !== undefined) requireExpiry(gateway)
     if (local === undefined) refuseUploadFlags(path, flags)
-    const content = local ?? (await storedContent(session, gateway, path))
+    const content = local ?? (await storedContent(session, path))
     const job: Job = {
       ...session,
       gateway,
@@ -306,10 +304,9 @@ function expiryArgument(flags: Record<'expire-in' | 'name', string | undefined>,
   return millisOf(at)
 }
 
-async function requireExpiry({ client }: Session, gateway: GatewayInfo): Promise<void> {
+function requireExpiry(gateway: GatewayInfo): void {
   if (!gateway.isPublishedOnly)
     throw new ClientError('', `the link cannot expire, because ${SERVES_ALL}. Fix: ${SERVES_ALL_FIX}`)
-  await requireRoute('has no links that expire', client.shares({ cid: EMPTY_CID }))
 }
 
 /** Undefined without --name. */

@@ -114,7 +114,7 @@ store the version.`
     const earlier = versions.map((version) => pinMarks(version).savedFrom).find(Boolean)
     const source = sourceOf(path, isNamed && !flags['take-over'] ? earlier : undefined)
     if (!isNamed && named === undefined) await refuseOtherCase(session, name, source)
-    // The peer compares the sources of backups too, unless it runs 1.3.0.
+    // The peer refuses only the name of another backup. A name taken from the path must not continue other content either.
     if (!isNamed && !flags['take-over'] && named !== undefined && earlier !== source) throw nameTaken(name, earlier)
     const isKeepGiven = this.isGiven('keep')
     const machine = machineMark()
@@ -127,7 +127,7 @@ store the version.`
     const asked = repeatsFormerPolicy(flags.keep, versions) ? flags.keep : options.keep
     return {
       name,
-      // A plain 7 asks for the default policy, and is one that a peer of 1.3.0 understands.
+      // A peer gives a new backup the default policy if `keep` is 7, and the metadata names no policy.
       keep: isKeepGiven ? asked : versions.length === 0 ? BACKUP_RETENTION.last : 'inherit',
       metadata: { ...options.metadata, ...marks },
       ...(flags.accept && { acceptsLoss: true }),

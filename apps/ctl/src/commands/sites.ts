@@ -20,7 +20,6 @@ import {
   listingFlag,
   note,
   printPublished,
-  requireContentCheck,
   setSite,
   sharedTimeout,
   sitesOf,
@@ -95,7 +94,6 @@ $ ipfs-cluster-ctl sites add blog --domain www.example.org`
     const session = await this.session(flags)
     const gateway = await requireGateway(session.client.gateway())
     await requireVersions(session, wanted.name)
-    requireContentCheck(gateway)
     // Without a gateway or subdomains here, the site may be meant for another peer's gateway.
     if (wanted.host === undefined ? gateway.hasSubdomains : gateway.url !== undefined)
       await requireSiteUrl(session, gateway, [await setSite(session, wanted, { isDryRun: true })])

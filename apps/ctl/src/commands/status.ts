@@ -10,7 +10,7 @@ import { StatusNotes } from '../format/status-notes.ts'
 import { isTable, printList } from '../format/table.ts'
 import { statusText } from '../format/text.ts'
 import { resolveCids } from '../pin-names.ts'
-import { checkSearch, forTable, hintAtSearch, refuseFilters } from '../pin-search.ts'
+import { forTable, hintAtSearch, refuseFilters } from '../pin-search.ts'
 import { requireReplicaCounts } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 import { waitWithProgress } from './pin/status-after.ts'
@@ -107,7 +107,7 @@ fails, it prints the cause, and the exit code is 1.`
       columns && isWholeList && filter === 0 ? forTable(client, flags, list, (text) => omissions.push(text)) : list()
     const notes = columns && new StatusNotes()
     await printList(out, { codec: ROUTES.statusAll.answer.codec, text: statusText, columns }, async (print) => {
-      for await (const info of hintAtSearch(checkSearch(checked(listed), flags), flags, session)) {
+      for await (const info of hintAtSearch(checked(listed), flags, session)) {
         notes?.add(info)
         await print(info)
       }

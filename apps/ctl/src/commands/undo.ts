@@ -51,7 +51,7 @@ $ ipfs-cluster-ctl undo photos`
 async function undo(session: Session, text: string, isDryRun: boolean): Promise<void> {
   const { client, out } = session
   const operation = OPERATION_ID.test(text) ? text : await latestOperation(session, text, isDryRun)
-  // A script that names an operation keeps the output of release 1.1.
+  // A script that names an operation gets the API's words, which call a version a request.
   const countsVersionsAsPins = !out.isJson && (process.stdout.isTTY || operation !== text)
   const found = { gone: 0, unknown: 0, unchecked: 0 }
   async function* steps(): AsyncGenerator<RestoredPin> {
@@ -98,7 +98,7 @@ async function latestOperation(session: Session, text: string, isDryRun: boolean
     const { cid, name, timestamp } = entry.pin
     if (name === text) return true
     if (!isRename(entry) || isUnsetTime(timestamp)) return false
-    // Peers of release 1.3.0 give the order of a version as its time.
+    // In the entries that release 1.3.0 has stored, the time of a version is its `addedAt`.
     const isThen = (time: number) => Math.abs(time - millisOf(timestamp)) < 1_000
     return versions.some((now) => now.cid === cid && (isThen(now.date) || isThen(now.addedAt)))
   }

@@ -47,7 +47,7 @@ function outcomeOf(check: PinsetCheck): string {
   return unchecked === 0 ? faults : `${faults}; ${count(unchecked, 'pin')} not checked`
 }
 
-/** Only the listed faults say whether a replica is left, and none do if the contacted peer has an earlier release. */
+/** Only the listed faults say whether a replica is left, so the counts are lower bounds if there are more. */
 function outlookOf({ faults, more }: PinsetCheck): string {
   const having = (wanted: boolean) => faults.filter(({ hasCopy }) => hasCopy === wanted).length
   const part = (n: number, what: string) => {

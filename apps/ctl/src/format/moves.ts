@@ -45,9 +45,7 @@ export function jobNotices(update: JobUpdate): readonly string[] {
     const isListed = stuck?.examples[0]?.why === stall.cause
     return [stuckText(stuck), `${isListed ? '' : `stalled: ${stall.cause}\n`}Fix: ${stall.fix}`]
   }
-  // Peers of release 1.3.0 send no `stall`.
-  const waitingFor = 'waitingFor' in update && update.waitingFor
-  return [stuckText(stuck), pausedText(progress), waitingFor ? `waiting for: ${waitingFor}` : '']
+  return [stuckText(stuck), pausedText(progress)]
 }
 
 export const movesText = (moves: Moves): string =>

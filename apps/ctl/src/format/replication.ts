@@ -14,7 +14,7 @@ const shown = (factors: Factors | undefined): string => (factors === undefined ?
 
 function sourceText({ source, factors, configured }: PeerReplication): string {
   if (source === 'unknown') return 'it does not respond'
-  if (source === 'unsupported') return 'always from its service.json: it is a Go peer or an older release'
+  if (source === 'unsupported') return 'always from its service.json: it is a Go peer'
   if (source === 'config') return 'from its service.json'
   return `from the cluster${shown(configured) === shown(factors) ? '' : `, in place of ${shown(configured)} in its service.json`}`
 }
@@ -69,7 +69,7 @@ export function planText(
     ...existingLines(existing, scope),
     `Free now: ${freeBytes === undefined ? 'unknown' : formatBytes(freeBytes)} on ${countOf(current.peers.length, 'peer')}`,
     ...named('Not responding, and will follow when back', 'unknown'),
-    ...named('Go peers and older releases keep the default in their own service.json', 'unsupported'),
+    ...named('Go peers keep the default in their own service.json', 'unsupported'),
     ...(belowMinimum === 0 ? [] : [warning]),
   ].join('\n')
 }

@@ -53,20 +53,10 @@ export function ownShares(text: string, shares: readonly Share[], caller: string
   throw new ClientError('', `${quoted(text)} is shared by another account. Fix: add --account ${shellWord(account)}`)
 }
 
-/** A peer of 1.3.0 does not tell. */
-const isServed = (client: Session['client'], cid: string): Promise<boolean> =>
-  client.link(cid).then(
-    (link) => link.isServed,
-    (err: unknown) => {
-      if (isUnknownRoute(err)) return false
-      throw err
-    },
-  )
-
 export async function removeShare({ client }: Session, gateway: GatewayInfo, share: Share): Promise<void> {
   await stopSharing(client, share.cid)
   const known = await client.shares({ cid: share.cid })
-  if (known.length === 0 && (await isServed(client, share.cid)))
+  if (known.length === 0 && (await client.link(share.cid)).isServed)
     note('warning: the link still works, because the same content is shared by someone else, or under another CID')
   for (const { account } of known)
     if (account !== share.account)

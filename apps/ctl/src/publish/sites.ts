@@ -1,7 +1,7 @@
 /** What `publish` and the `sites` commands share. */
 
 import { Flags } from '@cluster/cli'
-import { type GatewayInfo, PinKey, type PinRequest, type Site, type WantedSite } from '@cluster/interface'
+import { PinKey, type PinRequest, type Site, type WantedSite } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { ClientError, EXIT } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
@@ -39,23 +39,6 @@ export const hiddenFlag = {
 
 /** The metadata with which the peer publishes hidden entries. */
 export const hiddenConsent = (isGiven: boolean) => (isGiven ? { [PinKey.publishHidden]: 'true' } : {})
-
-/** A peer of 1.3.0 or earlier would publish stored content unchecked. */
-export function requireContentCheck({ checksContent }: GatewayInfo): void {
-  if (!checksContent)
-    throw new ClientError('', 'the contacted peer cannot check stored content for private files. Fix: upgrade it')
-}
-
-/** Like `requireContentCheck`, if the named pin has a site. The token may lack the scope to tell. */
-export async function requireCheckIfSite(session: Session, name: string): Promise<void> {
-  const [gateway, sites = []] = await Promise.all([session.client.gateway(), session.client.sites()]).catch(
-    (err: unknown) => {
-      if (err instanceof RestError) return []
-      throw err
-    },
-  )
-  if (gateway !== undefined && sites.some((site) => site.name === name)) requireContentCheck(gateway)
-}
 
 export const note = (text: string): void => void process.stderr.write(`${text}\n`)
 

@@ -2,14 +2,13 @@
 
 import { posix } from 'node:path'
 import { problemsText } from '@cluster/importer/disk'
-import { type CidText, type ContentEntry, type GatewayInfo, LEVELS_MAX, privacyOf } from '@cluster/interface'
+import { type CidText, type ContentEntry, LEVELS_MAX, privacyOf } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
 import { fileNameOf, objectArgument, requireObject } from '../objects.ts'
 import { quoted, resolveContent } from '../pin-names.ts'
 import { unlessGone } from '../unless-gone.ts'
 import { checkRuleFiles, type Directory, HEADERS, REDIRECTS, RULE_BYTES_MAX, type RuleCheck } from './rule-files.ts'
-import { requireContentCheck } from './sites.ts'
 
 export interface StoredContent {
   readonly cid: CidText
@@ -55,8 +54,7 @@ function refuseSecrets(text: string, names: readonly string[]): void {
 }
 
 /** Finds the content of a name, a CID, a path below one, or an object. Throws ClientError. */
-export async function storedContent(session: Session, gateway: GatewayInfo, text: string): Promise<StoredContent> {
-  requireContentCheck(gateway)
+export async function storedContent(session: Session, text: string): Promise<StoredContent> {
   const objectName = objectArgument(text)
   if (objectName !== undefined) {
     refuseSecrets(text, objectName.key.split('/'))

@@ -5,7 +5,7 @@ export const joinRequest = z.object({
   token: z.string(),
   /** Without it, the token is only checked, and the reply has no secrets. */
   redeems: z.boolean(),
-  /** Whether the joining peer copies users and webhooks. */
+  /** Always true. Without it, an inviting peer of release 2.0.0 offers no users and webhooks. */
   copiesUsers: z.boolean().optional(),
 })
 
@@ -22,9 +22,9 @@ const offer = z.object({
   isRepeated: z.boolean().optional(),
   /** Whether the cluster lists the new peer already. Releases up to 2.0.0 do not say. */
   isMember: z.boolean().optional(),
-  /** Whether the cluster keeps out an IPFS node that serves strangers. Releases up to 1.3.0 do not say. */
+  /** Whether the cluster keeps out an IPFS node that serves strangers. Only set when a token is checked. */
   isPrivate: z.boolean().optional(),
-  /** The APIs of the inviting peer that anyone can use. Only set if redeeming the token yields the users. */
+  /** Set if redeeming the token yields the users. Nobody reads its items, but release 2.0.0 expects this name and type. */
   openApis: z.array(z.string()).optional(),
   /** The inviting peer's kind of IPFS node. A later release may send an unknown kind. */
   ipfs: z.enum(['kubo', 'embedded']).optional().catch(undefined),

@@ -19,26 +19,10 @@ const FIELDS = [...leaves(serviceSchema)]
   .map(({ path, meta }) => ({ key: path.join('.'), path, isSecret: meta.secret === true }))
   .filter(({ key }) => key in SHARED_SETTINGS)
 
-/** An API without an address listens on its default port. */
-function listensOnlyOnUnixSockets(api: JsonObject): boolean {
-  const addresses = [api.http_listen_multiaddress ?? api.listen_multiaddress ?? []].flat()
-  return addresses.length > 0 && addresses.every((address) => String(address).startsWith('/unix/'))
-}
-
-/** The APIs that have no users and listen on TCP. Release 1.3.0 closes the others when it joins. */
-function openApisOf(file: JsonObject): string[] {
-  if (valueAt(file, REQUIRE_CREDENTIALS) === true) return []
-  return ['restapi', 'pinsvcapi', 'ipfsproxy'].filter((name) => {
-    const api = valueAt(file, ['api', name])
-    if (!isObject(api)) return false
-    return !api.basic_auth_credentials && !listensOnlyOnUnixSockets(api)
-  })
-}
-
 /** What a peer with this configuration answers to a join request. */
 export async function offeredSettings(
   config: ServiceConfig,
-  { redeems, copiesUsers }: { readonly redeems: boolean; readonly copiesUsers?: boolean | undefined },
+  { redeems }: { readonly redeems: boolean },
 ): Promise<OfferedSettings> {
   const file = fileOf(await withHashedPasswords(config))
   const settingsOf = (withSecrets: boolean) =>
@@ -52,7 +36,7 @@ export async function offeredSettings(
   const hasUsers = Boolean(restapi?.basic_auth_credentials)
   if (requiresCredentials(config)) setAt(file, REQUIRE_CREDENTIALS, true)
   const usersFit = Buffer.byteLength(JSON.stringify(settingsOf(true))) <= SETTINGS_BYTES_MAX
-  if (copiesUsers && usersFit) return { settings: settingsOf(redeems), hasUsers, openApis: openApisOf(file) }
+  if (usersFit) return { settings: settingsOf(redeems), hasUsers, openApis: [] }
   // A peer that does not get the users is locked instead.
   if (hasUsers || pinsvcapi?.basic_auth_credentials) setAt(file, REQUIRE_CREDENTIALS, true)
   return { settings: settingsOf(false), hasUsers }

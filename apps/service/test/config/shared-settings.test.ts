@@ -20,7 +20,7 @@ const PROTECTED = {
   'api.pinsvcapi.basic_auth_credentials': { ada: 'the password' },
   'cluster.webhooks': [hook('a')],
 }
-const REDEEM = { redeems: true, copiesUsers: true }
+const REDEEM = { redeems: true }
 const peer = (keys: Keys = {}) => read(changed(keys))
 
 async function differences(...configs: [ServiceConfig, ServiceConfig]): Promise<string[]> {
@@ -112,18 +112,16 @@ describe('a token join', () => {
     expect(readFileSync(join(folder, 'service.json.old.0'), 'utf8')).toBe(text)
   })
 
-  it('through an earlier release locks the APIs if that peer has users', () => {
+  it('without the users locks the APIs if the inviting peer has some', () => {
     const settings = { 'cluster.require_credentials': 'false' }
     expect(joined({ settings, hasUsers: true }).cluster.require_credentials).toBe(true)
     expect(joined({ settings, hasUsers: false }).cluster.require_credentials).toBe(false)
   })
 
-  it('locks a peer that cannot get the users: an earlier release, or if they do not fit', async () => {
+  it('locks a peer that cannot get the users, since they do not fit', async () => {
     const huge = peer({ ...PROTECTED, 'cluster.webhooks': [hook('a'.repeat(50_000))] })
-    for (const offer of [offeredSettings(peer(PROTECTED), { redeems: true }), offeredSettings(huge, REDEEM)]) {
-      const { settings } = await offer
-      expect([settings['cluster.require_credentials'], settings[USERS]]).toEqual(['true', undefined])
-    }
+    const { settings } = await offeredSettings(huge, REDEEM)
+    expect([settings['cluster.require_credentials'], settings[USERS]]).toEqual(['true', undefined])
   })
 })
 
@@ -142,7 +140,7 @@ describe('the network settings of an embedded node', () => {
     expect(joiner.ipfs_connector).toEqual(peer(node(settings)).ipfs_connector)
   })
 
-  it('make the node private if the inviting peer, of an earlier release, has none', () => {
+  it('make the node private if the inviting peer offers none', () => {
     expect(networkOf(joined({ settings: {}, hasUsers: false }, node({ network: 'fetching' })))).toBe('private')
   })
 

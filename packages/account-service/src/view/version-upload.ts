@@ -153,7 +153,7 @@ function weakens(given: AddOptions, newest: StoredRequest): boolean {
   return isLower || given.acceptsLoss === true || expiresAt < (newest.expiresAt ?? Infinity)
 }
 
-/** ctl 1.3.0 sends its default for a new backup as a number, so later ones confirm that number in the metadata. */
+/** `save` sends 7 to ask for the default policy. If its user wants exactly seven, it also puts that in the metadata. */
 function askedOf(given: AddOptions): string | undefined {
   const { keep, metadata } = given
   if (keep === undefined || keep === 'inherit') return undefined

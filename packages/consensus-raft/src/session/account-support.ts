@@ -136,7 +136,7 @@ export class AccountSupport {
   /** Switches the cluster to a later version of the accounts. Throws ACCOUNTS_UNSUPPORTED. */
   async #upgrade<T>(propose: Propose<T>, { type, version }: SwitchRequest, options: AbortOptions): Promise<T> {
     if (this.#tables.version >= version) return propose([switchTo(version)])
-    // With accounts, only the operator ends the way back to the last release.
+    // A switch cannot be undone, so in a cluster that has accounts only the operator may ask for one.
     if (type === 'upgrade' && this.#tables.isEnabled)
       throw new ClusterError('ACCOUNTS_UNSUPPORTED', {
         why: `this needs data format ${dataFormatFor(version)}: upgrade all peers, and run \`ipfs-cluster-ctl finalize-upgrade\``,

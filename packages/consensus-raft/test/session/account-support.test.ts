@@ -103,10 +103,9 @@ it('prepares no member for version 3 until all support it, and then admits no ea
 })
 
 it.each(['upgrade', 'finalize'] as const)(
-  'the request `%s` of 1.3.0 leads to version 2, which admits it',
+  'the request `%s` without a version, as 2.0.0 sends it, leads to version 2',
   async (type) => {
     const request = `{"type":"${type}"}`
-    expect(encodeSwitchRequest({ type, version: 2 })).toBe(request)
     const commands = await leaderOf(['latest']).proposing([request], async (each) => each, {})
     expect(commands).toEqual(['{"type":"version","version":2}'])
     const admit = vi.fn()

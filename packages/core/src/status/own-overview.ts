@@ -17,7 +17,7 @@ import type { Capacity, ControlledTracker, Space } from '@cluster/replica'
 import { within } from '@cluster/runtime'
 import type { HostInfo, OwnIdentity } from '../membership/peers/index.ts'
 
-/** Peers of 1.3.0 refuse an overview with more. */
+/** Bounds the size of an overview. */
 const OVERVIEW_ALERTS_MAX = 100
 
 export interface OwnOverviewDeps {

@@ -110,7 +110,7 @@ it.each([
   }
 })
 
-it('a holder that cannot compare versions, like release 1.3.0, reads all blocks', async () => {
+it('a holder that cannot compare versions reads all blocks', async () => {
   const { night } = await start({ bytes: 10 * FOLDER_BYTES }, { isFormat3: true })
   const { size } = await night(0)
   using _ = vi.spyOn(VersionComparer.prototype, 'answer').mockResolvedValue({})

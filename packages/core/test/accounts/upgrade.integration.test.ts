@@ -69,7 +69,7 @@ it('data that a peer finds at its start gets format 4 with the first account, an
   await expect(session.accountLog?.commit(['{"type":"upgrade","version":3}'])).rejects.toThrow('finalize-upgrade')
   expect([versionOn(peer), onAccountsUpgrade.mock.calls]).toEqual([2, [[4]]])
   expect(await cluster.accounts.finalizeUpgrade()).toMatchObject({ hasSwitched: true })
-  // A request that a member of 1.3.0 sent before the switch must not undo it.
+  // A request that a member sent before the switch must not undo it.
   await session.accountLog?.commit(['{"type":"finalize"}'])
   expect([versionOn(peer), onAccountsUpgrade.mock.calls]).toEqual([3, [[4], [5]]])
 })

@@ -173,7 +173,7 @@ export class Peers {
       if (local === undefined || this.blocked.has(name))
         throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
       if (this.unknown.has(name)) throw new ClusterError('RPC_NOT_AUTHORIZED', { method: name })
-      const node = () => (this.disks.find(({ id }) => id === peer)?.ipfs.refusesStrangers ? 'private' : 'public')
+      const node = () => (this.ipfs(this.ids.indexOf(peer)).refusesStrangers ? 'private' : 'public')
       const handlers: Record<string, unknown> = peerHandlers(() => local, { node })
       return handlers[name] as Handler
     }

@@ -30,7 +30,7 @@ describe('a peer with a read-only disk', () => {
     ipfs.repo = { repoSize: 0n, storageMax: 1_000_000n }
     await pinOn(old, B)
     await world.clock.advance(30_000)
-    // The connector reports the cause only in a message, like one that was written for an earlier release.
+    // The connector reports the cause only in a message, as a custom one may.
     const spies = (['pin', 'blockPut'] as const).map((call) => vi.spyOn(ipfs, call).mockRejectedValue(new Error(EROFS)))
     remount = () => {
       for (const spy of spies) spy.mockRestore()

@@ -158,7 +158,7 @@ describe('an upload', () => {
     return (await run(Array.fromAsync(api.add(sources, options)))).findLast(({ name }) => name === '')?.cid ?? ''
   }
 
-  it('may allow the hidden entries of a version with hidden=true, as ctl 1.3.0 does', async () => {
+  it('may allow the hidden entries of a version with hidden=true', async () => {
     const { cluster } = await setUp()
     const version = { name: 'blog', keep: 1, metadata: { [PinKey.fromPublish]: 'true' } }
     await expect(upload(cluster, '.nojekyll', { ...version, hidden: false })).rejects.toThrow('hidden entries')

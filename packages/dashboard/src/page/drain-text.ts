@@ -35,17 +35,12 @@ export const drainText = (name: string, { moved, pending, short, why }: PeerDrai
 export const removalPlanText = ({ copied, reduced }: RemovalPlan): string =>
   sentences(copied > 0 && t.copied(copied), reduced > 0 && t.reduced(reduced)) || t.planNone
 
-export const removalText = (
-  name: string,
-  { isRemoved, moved, pending, short, why, waitingFor, stall }: PeerRemoval,
-): string =>
+export const removalText = (name: string, { isRemoved, moved, pending, short, why }: PeerRemoval): string =>
   sentences(
     isRemoved && t.removed(name),
     t.moved(moved),
     pending > 0 && (isRemoved ? t.replicating(pending) : t.pending(pending)),
     short > 0 && t.short(short, why),
-    // Peers of release 1.3.0 send no `stall`.
-    waitingFor && !stall && t.waitingFor(waitingFor),
   )
 
 export const copyText = ({ bytesLeft, secondsLeft }: MoveProgress): string =>

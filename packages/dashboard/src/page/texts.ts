@@ -374,7 +374,6 @@ export const texts = {
     stuck: (n: number) => `${count(n, 'pin', 'pins')} cannot move for now. The cluster keeps retrying.`,
     stalled: (cause: string) => sentence(`stalled: ${cause}`),
     leftToCopy: (bytes: string, time?: string) => `${bytes} left to copy${time ? `, in ${time}` : ''}.`,
-    waitingFor: (what: string) => sentence(`waiting for: ${what}`),
     lastReplicas: (n: number) => `${count(n, 'pin may lose its', 'pins may lose their')} last replica.`,
     noLastReplicas: 'No pin will lose its last replica.',
     interrupted:

@@ -263,11 +263,9 @@ const TABLE = {
     alert: 'state_disk_low',
     meaning: "The disk with a peer's pinset is nearly full. The peer refuses new pins, and stops if the disk runs out.",
     fix: 'Delete unrelated files, or enlarge the disk. If IPFS shares it, unpin content and run `ipfs-cluster-ctl ipfs gc`. No restart is needed.',
-    ...onEachPeer(({ name, peer, stateShortage, alerts }) => {
-      // Release 1.1 reports only the alert, which a peer raises only once it is ready.
-      const why = stateShortage ?? alerts?.find((each) => each.name === 'state_disk_low' && each.peer === peer)?.value
-      return why !== undefined && `${name} refuses new pins: ${why}`
-    }),
+    ...onEachPeer(
+      ({ name, stateShortage }) => stateShortage !== undefined && `${name} refuses new pins: ${stateShortage}`,
+    ),
   },
   ClusterBlocksCorrupt: {
     severity: 'warning',

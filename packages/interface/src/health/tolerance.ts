@@ -30,7 +30,7 @@ const failuresText = (n: number): string => (n === 0 ? 'no failure' : count(n, '
 const joined = (parts: readonly (string | false | undefined)[]): string =>
   new Intl.ListFormat('en-GB').format(parts.filter((part) => typeof part === 'string'))
 
-/** Undefined for the overview of a peer that is starting, or runs a release up to 1.3.0. */
+/** Undefined for the overview of a peer that is starting. */
 export function failureToleranceOf(overview: ClusterOverview): FailureTolerance | undefined {
   const { writes: capacity } = overview
   if (capacity === undefined) return undefined

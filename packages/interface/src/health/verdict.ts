@@ -24,7 +24,7 @@ export interface HealthVerdict {
 const SEPARATE_MAX = 3
 const OF_REPLICAS: readonly ConditionName[] = ['ClusterPinsUnavailable', 'ClusterPinsScarce']
 
-/** Peers up to release 1.1 send no conditions, so the table is applied to what their overview shows. */
+/** An overview that no peer has made, as `doctor` builds from a public status, has no conditions: they are evaluated here. */
 export const conditionsIn = (overview: ClusterOverview, now: number): readonly Condition[] =>
   overview.conditions ?? evaluate(overview, now).present
 

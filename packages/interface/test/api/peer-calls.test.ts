@@ -7,7 +7,7 @@ const callOf = (name: string) => OPERATIONS.get(name)?.peerCall ?? expect.fail(`
 const FAULT = { cid: 'QmA', name: 'ü', why: 'lost', files: ['/a'], hasMoreFiles: true }
 const INVITATION = { id: 'a1', peer: 'p', state: 'open', expiresAt: 1_893_456_000_000, uses: 2, usedBy: ['q'] }
 
-/** Replies in the JSON that peers of 1.3.0 read. They ignore `malformed`. */
+/** Replies in the JSON that peers of 2.0.0 read. */
 const REPLIES = {
   peerLog: ['a line'],
   peerConfig: [{ key: 'a.b', value: '"x"', origin: 'default' }],
@@ -51,12 +51,12 @@ const REPLIES = {
 }
 
 describe('a call between peers', () => {
-  it.each(Object.entries(REPLIES))('reads and writes the reply of 1.3.0 to %s without loss', (name, reply) => {
+  it.each(Object.entries(REPLIES))('reads and writes the reply of 2.0.0 to %s without loss', (name, reply) => {
     const { plain } = callOf(name).output
     expect(plain.write(plain.read(reply))).toEqual(reply)
   })
 
-  it('asks 1.3.0 to verify all pins with a null CID, which it requires', () => {
+  it('asks to verify all pins with a null CID, as 2.0.0 does', () => {
     expect(callOf('verify').input?.plain.write({ cid: undefined, isWhole: true })).toEqual({ cid: null, isWhole: true })
   })
 

@@ -123,8 +123,8 @@ export class WriteWatch {
 }
 
 /**
- * Gives a failed write its error code. A connector that was written for a release before 1.1.0 may report the cause
- * only in its message.
+ * Gives a failed write its error code. A custom connector may report the cause only in its message, as may a flush of
+ * Kubo's disk, or a pin that fails within Kubo's import of a CAR file.
  */
 const typedError = (err: unknown): unknown =>
   isClusterError(err) && !isOneOf(err, ['IPFS_FAILED', 'DISK_FAILED'])

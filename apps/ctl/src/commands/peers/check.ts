@@ -5,7 +5,7 @@ import { EXIT, SilentExit } from '../../client-error.ts'
 import { peerCheckText, readingText } from '../../format/replicas.ts'
 import { PEER_HELP, peersArgument } from '../../peer-arguments.ts'
 import { StatusLine } from '../../status-line.ts'
-import { requireReplicaCounts, requireRoute } from '../../unknown-route.ts'
+import { requireReplicaCounts } from '../../unknown-route.ts'
 import { realStopwatch } from '../../wait.ts'
 import { BaseCommand } from '../base-command.ts'
 
@@ -50,10 +50,7 @@ ${PEER_HELP}`
     const check =
       peers.length === 1
         ? await requireReplicaCounts(run(() => client.peerCheck(peers[0] ?? '')))
-        : await requireRoute(
-            'checks only one peer at a time',
-            run(() => client.peersCheck(peers)),
-          )
+        : await requireReplicaCounts(run(() => client.peersCheck(peers)))
     if ('peer' in check) out.value(check, ROUTES.peerCheck.answer.codec, peerCheckText)
     else out.value(check, ROUTES.peersCheck.answer.codec, peerCheckText)
     if (!(flags.wipe ? check.wipe : check.stop).isSafe) throw new SilentExit(EXIT.unsafe)

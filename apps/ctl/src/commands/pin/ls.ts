@@ -9,7 +9,7 @@ import { isTable, printList } from '../../format/table.ts'
 import { pinText } from '../../format/text.ts'
 import { LARGEST_MAX, largestPins } from '../../largest-pins.ts'
 import { resolveCids } from '../../pin-names.ts'
-import { checkSearch, forTable, hintAtSearch, refuseFilters } from '../../pin-search.ts'
+import { forTable, hintAtSearch, refuseFilters } from '../../pin-search.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class PinLs extends BaseCommand {
@@ -59,7 +59,7 @@ The table leaves out the pins that store sites, takedowns and objects: see "site
           ? largestPins(client, filter, { ...selection, ...more }, (text) => notes.push(text))
           : client.allocations(filter, { ...selection, ...more })
       const pins = columns ? forTable(client, flags, list, (text) => notes.push(text)) : list()
-      for await (const pin of hintAtSearch(checkSearch(pins, flags), flags, session)) await print(pin)
+      for await (const pin of hintAtSearch(pins, flags, session)) await print(pin)
     })
     for (const text of notes) process.stderr.write(`${text}\n`)
   }

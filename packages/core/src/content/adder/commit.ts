@@ -46,7 +46,7 @@ export function keptOf(wanted: Pin, pin: Pin): Pick<AddedOutput, 'kept' | 'keptN
 /** Pins one root of an upload, and returns the pin that is in effect. An existing one loses nothing. */
 export async function commitRoot(job: Job, wanted: Pin, { cid, ...sized }: Root): Promise<Pin> {
   const { deps, owner, outputs, signal, by } = job
-  // Such a ctl would go on to remove the pin, also if it had existed before.
+  // The ctl of 1.1.0 and 1.2.0 uploads to a temporary pin, and then removes that, even if the pin had existed before.
   if (pinMarks(wanted).uploadFor !== undefined)
     throw new ClusterError('BAD_REQUEST', { why: 'this is an upload of a ctl before 1.3.0: upgrade ipfs-cluster-ctl' })
   const { version, merged, loss } = (await owner?.pin(wanted, sized)) ?? {}

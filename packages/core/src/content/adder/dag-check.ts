@@ -108,7 +108,6 @@ function missingBlockFix({ addOptions, owner }: Job): string {
 export function blockReader(job: Job, signal = job.signal): (cid: CID) => Promise<Uint8Array> {
   const read = job.deps.reader.open('cluster')
   const input = job.addOptions.format === 'car' ? 'CAR file' : 'upload'
-  // The ctl of 1.3.0 recognizes these words, and the two codes.
   const lacks = (cid: CID) => `the ${input} is incomplete: it lacks block ${cid}`
   const fix = missingBlockFix(job)
   return async (cid) => {

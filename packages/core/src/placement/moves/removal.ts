@@ -197,7 +197,6 @@ async function* gracefully(deps: PlacementDeps, peer: PeerId, counter: Departure
       const readsAll = handover.needsTwo && deps.holdings.guard.staying(peer).length < 2
       const seen = await assess(deps, peer, { ...options, ...handover, readsAll })
       const update = counter.updateOf(seen, progressOf, deps.holdings.departureReads.left(peer))
-      // The ctl of release 1.3.0 does not know `stall`.
       yield { ...update, isRemoved: false, ...(update.stall && { waitingFor: update.stall.cause }) }
     }
     // A peer that has left cannot catch up with the log any more. The reconciler's `left` ends this loop.

@@ -287,7 +287,6 @@ export const ADMIN_OPERATIONS = {
     'Check whether it is safe to stop a peer or wipe its disk, with reasons. Changes nothing.',
     one(peerCheck),
   ),
-  /** A route of its own, since release 1.3.0 would ignore further peers in `peerCheck`, and call them safe. */
   peersCheck: operation(
     'GET /peers/check',
     'admin',

@@ -17,7 +17,7 @@ const peerReplication = s.struct({
   peername: s.string,
   source: s.doc(
     s.oneOf(['cluster', 'config', 'unsupported', 'unknown']),
-    '`cluster`: the setting of the cluster. `config`: its own configuration. `unsupported`: always its own configuration, since it is a Go peer or runs an older release. `unknown`: it has not responded',
+    '`cluster`: the setting of the cluster. `config`: its own configuration. `unsupported`: always its own configuration, since it is a Go peer. `unknown`: it has not responded',
   ),
   factors: s.optional(factors, 'for the pins that this peer accepts; absent if it cannot tell'),
   configured: s.optional(factors, 'those of its own configuration'),
