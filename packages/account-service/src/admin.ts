@@ -163,7 +163,7 @@ export class Accounts implements AccountsApi {
     const deps = this.#deps
     const { store, clock } = deps
     await this.#assertChangeable(name, options)
-    // Otherwise the sites would return with the account, by an undo or a restore.
+    // Otherwise an undo or a restore of the account would put its sites online again.
     if (options.isForced || store.tables.usage(name).pins === 0) {
       const sites = deps.sites.of(name)
       for (const site of await sites.list(options)) if (site.name !== undefined) await sites.remove(site, options)

@@ -113,7 +113,10 @@ function asRequest(claim: Claim): RequestClaim {
   throw new ClusterError('INTERNAL', { why: `the plain pin ${claim.cid} was passed to the store of requests` })
 }
 
-/** An account sees nothing of a former one with its name. Its versions return newest first, as `withinQuota` needs. */
+/**
+ * An account sees nothing of a deleted one that had its name. Its versions are yielded newest first, the order in which
+ * `withinQuota` lets an undo restore them.
+ */
 async function* formerRequests(
   { store }: AccountDeps,
   account: string | undefined,

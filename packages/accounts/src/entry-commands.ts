@@ -23,7 +23,7 @@ import type { Transaction } from './transaction.ts'
 
 type Put = CommandOf<'put'>
 type Maybe = StoredRequest | undefined
-/** What is known of an entry before its content. */
+/** The kind and the name of an entry, which are known before its content is read. */
 type Place =
   | { readonly kind: 'bucket' }
   | (ObjectName & { readonly kind: 'object' | 'upload' | 'part'; readonly uploadId?: string | undefined })
@@ -37,6 +37,7 @@ export function putEntry(tx: Transaction, command: Put, entry: Entry): Outcome {
   const before = tables.request(account, wanted.id)
   if (before !== undefined && !isSameEntry(before, wanted, entry)) return forOtherContent(wanted)
   if (before !== undefined && !isRestore) return { request: before }
+  // The entry that has this key now, if it is another one.
   const occupant = occupantOf(tables, wanted)
   if (isRestore && !command.displaces && occupant && occupant.createdAt >= wanted.createdAt) return {}
   const unmet = isRestore
@@ -52,13 +53,15 @@ export function putEntry(tx: Transaction, command: Put, entry: Entry): Outcome {
   const { refusal, credit } = command.ignoresQuota || completed ? {} : checkQuota(tables, { before, after, displaced })
   if (refusal !== undefined) return { refusal }
 
-  // The occupant enters the history now, while it is known to be what the key had. Its removal joins this operation.
+  // The entry that this write overwrites may be removed much later, when the key has changed again. So the history
+  // records its removal now, as part of this operation.
   const isRecorded = occupant
     ? recordRequest(tx, 'unpin', occupant)
     : before !== undefined && differs(before, after) && recordRequest(tx, 'overwrite', before)
   writeRequest(tx, completed, undefined)
   if (occupant !== undefined) {
-    // A request waits for only one other, so an object that returns gives up the one that it had replaced.
+    // If an undo restores an object that was overwritten, that object may itself still keep the one that it had replaced.
+    // It now replaces the occupant, and a request can keep only one other, so the earlier one is retired.
     if (before !== undefined) setReplaced(tx, before, { state: 'retired' })
     writeRequest(tx, occupant, { ...occupant, state: 'replaced', replacedBy: after.id, retiredIn: tx.operation })
   }
@@ -76,7 +79,10 @@ const uploadOf = (tables: Tables, account: string, place: Place): Maybe =>
     ? tables.upload(account, { ...place, uploadId: place.uploadId })
     : undefined
 
-/** Of the options of a pin, an entry has only the replication. So no mark can publish it, or let IPFS search for it. */
+/**
+ * Of the options of a pin, an entry keeps only the replication. Its metadata is dropped, since reserved keys there could
+ * publish the content, or let IPFS search for it.
+ */
 function requestToWrite(
   tx: Transaction,
   { request, how, displaces, isStored, ignoresQuota }: Put,
@@ -84,7 +90,8 @@ function requestToWrite(
 ): StoredRequest {
   const { difference, keep, ...wanted } = request
   const kind = wanted.entry?.kind
-  // The occupant of a slot is the newest request for it, which is what a later restore goes by.
+  // A restore overwrites an entry only with a newer one. So an entry that an undo puts in the place of another gets a
+  // new time, like one that is created.
   const ordering = { request: wanted, how: displaces && occupant ? ('create' as const) : how }
   const asked: RequestRecord = {
     ...wanted,
@@ -107,7 +114,7 @@ export const entryOwners = (tables: Tables, cid: CidText): readonly string[] =>
     .flatMap((held) => tables.needs(held))
     .flatMap(([account, , , , , areEntries]) => (areEntries ? account : []))
 
-/** A copy brings no blocks, so they must not have been without a pin in between. */
+/** A copy uploads no blocks. If the account no longer holds the content, they may be gone, so the copy is refused. */
 function sourceRefusal(tables: Tables, { request: { account, cid, entry }, condition }: Put): Refusal | undefined {
   const source = condition?.source
   if (source === undefined) return undefined
@@ -133,7 +140,7 @@ export function writeRefusal(
   const data = { bucket, key }
   const etag = tables.object(account, data)?.entry.etag
   if (etag === undefined) return ifMatch && { code: 'OBJECT_NOT_FOUND', data }
-  // The scope comes first, or else a key that can only add could test its guesses of an object's content.
+  // A key that may only add objects could use the condition to test guesses of an ETag, so the scope is checked first.
   if (!mayOverwrite && !ifNoneMatch?.includes('*')) return { code: 'SCOPE_MISSING', data: { scope: 'unpin' } }
   return meetsCondition({ ifMatch, ifNoneMatch }, etag) ? undefined : { code: 'CONDITION_FAILED', data }
 }

@@ -5,7 +5,7 @@ import { pinMarks } from './pin-kinds.ts'
 
 type Dated = Pick<PinRequest, 'createdAt' | 'metadata'>
 
-/** A time at which a version became the newest. A rollback, or content that returns, gives a version another one. */
+/** A time at which a version became the newest. A rollback, or another upload of its content, gives it another one. */
 export interface Term<T> {
   readonly version: T
   /** The `createdAt` that the version got then. */

@@ -1,6 +1,6 @@
 /**
- * What an upload or a restore makes of a pin or a request that exists. It may lengthen its life and raise its
- * replication, and takes nothing from it (docs/reference/apis.md#content-that-is-pinned-already).
+ * Merges the options of an upload or a restore into a pin or a request that exists. The result may expire later and have
+ * more replicas, but never loses its name, expires sooner or has fewer (docs/reference/apis.md#content-that-is-pinned-already).
  */
 
 import { higher } from '@cluster/accounts'
@@ -51,7 +51,10 @@ const merged = (existing: Options, wanted: Options, metadata: Options['metadata'
   replicationFactorMax: higher(existing.replicationFactorMax, wanted.replicationFactorMax),
 })
 
-/** A newer write decides the cluster's own keys that it has. A pin that keeps its name keeps that of its downloads too. */
+/**
+ * If both have a key, the existing value stays, unless the key is reserved: then the newer write decides. A pin that has
+ * a name also keeps the file name of its downloads.
+ */
 function mergedWithNewer(existing: Options, wanted: Options): Options {
   const newer = without(wanted, (key) => key === PinKey.fileName && existing.name !== '')
   return merged(existing, wanted, {
@@ -60,28 +63,29 @@ function mergedWithNewer(existing: Options, wanted: Options): Options {
   })
 }
 
-/** Whether a pin has anything to lose. One that has expired, or only protects an upload, is about to be removed. */
+/** Whether a write must merge with a pin. An expired or temporary one is about to be removed, and is overwritten. */
 export const isLasting = (pin: Pin | undefined, clock: Pick<Clock, 'now'>): pin is Pin =>
   pin !== undefined && !isPast(pin.expireAt, clock) && kindOf(pin) !== 'upload'
 
 /** The result of an upload, or of an account's pin by CID. The replication factors of `wanted` must be filled in. */
 export function mergedPin(existing: Pin, wanted: Pin): Pin {
   const options = mergedWithNewer(existing, wanted)
-  // A pin that keeps its name also keeps its place among the pins of that name.
-  const place = without(existing, (key) => key !== PinKey.addedAt || options.name === wanted.name)
+  // The pins of a name are sorted by `addedAt`. If the write asked for another name than the pin keeps, it must not make
+  // the pin the newest of that name, so the existing time stays.
+  const addedAt = without(existing, (key) => key !== PinKey.addedAt || options.name === wanted.name)
   const pin = {
     ...wanted,
     ...options,
-    metadata: { ...options.metadata, ...place },
+    metadata: { ...options.metadata, ...addedAt },
     expireAt: laterExpiry(existing.expireAt, wanted.expireAt),
   }
   if (pinMarks(wanted).published === undefined) return withLinkEndOf(existing, pin)
-  // A write that expires publishes only until then, even if the pin lasts longer.
+  // If the write publishes the CID and has an expiry, the link ends then, even if the merged pin lasts longer.
   const expiresAt = Math.max(endOf(wanted), Math.min(endOf(existing), publishedUntil(existing) ?? 0))
   return withLinkEndOf({ metadata: {}, expiresAt }, { ...pin, metadata: withOwnCid(pin.cid, pin.metadata) })
 }
 
-/** Whether writing `pin` as it is would take the name, life or replicas of `existing`. */
+/** Whether writing `pin` without a merge would rename `existing`, make it expire sooner, or lower its replication. */
 export function takesFrom(existing: Pin, pin: Pin): boolean {
   const merged = mergedPin(existing, pin)
   return (['name', 'expireAt', 'replicationFactorMin', 'replicationFactorMax'] as const).some(
@@ -103,7 +107,7 @@ export function withLinkEndOf<T extends Marked>(existing: Expiring, merged: T): 
   return { ...merged, metadata: { ...merged.metadata, [PinKey.published]: publishedMark(merged.cid, end) } }
 }
 
-/** For the options in a backup. */
+/** For a restore: `wanted` comes from a pinset backup, so the existing metadata wins. */
 export const mergedWithOlder = (existing: Options, wanted: Options): Options =>
   merged(existing, wanted, { ...without(wanted, (key) => MARKS_OF_A_WRITE.includes(key)), ...existing.metadata })
 

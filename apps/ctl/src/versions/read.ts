@@ -42,7 +42,7 @@ function versionFor(named: Named, atMs: number): Version {
     const why = `${quoted(named.name)} has no version up to ${exactTime(atMs)}: its oldest is of ${oldest}`
     throw new ClientError('', `${why}. Fix: use --at '${oldest}'`)
   }
-  // Content that has returned has several dates.
+  // A version that has become the newest more than once, as by a rollback, has several dates.
   const date = Math.max(...dates.map(({ date }) => date).filter((date) => date <= atMs))
   process.stderr.write(
     `reading the version of ${quoted(named.name)} of ${exactTime(date)}: ${escapeForTerminal(version.cid)}\n`,

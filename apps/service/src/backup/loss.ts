@@ -46,7 +46,7 @@ export class LostBackups {
   readonly #state: LossDeps['session']
   readonly #removals: Removals
   readonly #clock: Clock
-  /** For each marked backup, a claim that the state lacks. Until that returns, the file need not be read again. */
+  /** For each marked backup, a claim that the state lacks. Until that is restored, the file need not be read again. */
   readonly #lacking = new Map<string, Line>()
 
   constructor(folder: string, deps: LossDeps) {

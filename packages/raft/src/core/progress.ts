@@ -111,6 +111,7 @@ export class Progress {
     return this.readmission === undefined
   }
 
+  /** Whether the peer has lost its log, and the leader has not admitted it yet. */
   get isWaiting(): boolean {
     return !this.counts && !this.#isAdmitted
   }
@@ -133,7 +134,7 @@ export class Progress {
   }
 
   /** Records a response. Returns true if it is stale, because the peer has already responded to a later request. */
-  heardFrom(id: number): boolean {
+  recordResponse(id: number): boolean {
     const isLate = id < this.#newestId
     this.#newestId = Math.max(this.#newestId, id)
     this.silentTicks = 0
@@ -157,7 +158,7 @@ export class Progress {
   }
 
   /** Ends the readmission of a peer that lost its log. Called when the peer responds to the request that admits it. */
-  hasReturned(): void {
+  endReadmission(): void {
     if (this.readmission === undefined) return
     this.#admittedLife = this.readmission.life
     this.readmission = undefined
@@ -167,7 +168,7 @@ export class Progress {
    * Allows a peer that lost its log to rejoin, once the entry that the leader appended for that purpose (at index
    * `readmission.since`) is committed.
    */
-  mayReturn(commit: Index): void {
+  admitIfCommitted(commit: Index): void {
     const { readmission } = this
     if (readmission?.since === undefined || readmission.since > commit) return
     this.#isAdmitted = true

@@ -19,7 +19,7 @@ export function readmitPeers(state: RaftState, leadership: Leadership): void {
     // voter earlier, and entries may then have been committed with its acknowledgements.
     else if (peer.readmission)
       peer.readmission.since ??= appendOwn(state, leadership, { type: EntryType.noop, data: new Uint8Array(0) })
-    peer.mayReturn(state.log.commit)
+    peer.admitIfCommitted(state.log.commit)
   }
 }
 

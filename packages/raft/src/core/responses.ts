@@ -22,7 +22,7 @@ export function onPeerResponse(state: RaftState, message: PeerResponse): void {
   }
   const peer = leadership.peers.get(message.from)
   if (peer === undefined) return
-  const isLate = peer.heardFrom(message.id)
+  const isLate = peer.recordResponse(message.id)
   peer.group = message.group
   if ('blank' in message && message.blank !== undefined) {
     if (!isLate) peer.forget(message.blank, state.log.lastIndex)
@@ -45,7 +45,7 @@ function onAppendResponse(state: RaftState, leadership: Leadership, message: App
   const peer = leadership.peers.get(message.from)
   const sent = peer?.takeSent(message.id)
   if (peer === undefined || sent === undefined) return
-  peer.hasReturned()
+  peer.endReadmission()
   if (message.success) {
     if (peer.succeeded(sent)) advanceCommit(state, leadership)
     return

@@ -39,7 +39,7 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
     }
   readonly remote: HistoryDeps['remote'] & Pick<RemotePeers, 'id'>
   readonly tracker: Pick<StatePinTracker, 'hasCompared' | 'verify'>
-  /** Whether the pinset may have lost a write that no other peer would bring back. */
+  /** Whether the pinset may have lost a write that no other peer has. */
   readonly mayHaveLostWrites?: () => boolean
   readonly workers: Workers
   readonly logger: Logger
@@ -86,7 +86,8 @@ export class Adoption implements Startable, Orphans {
         stage = ledger.hasLost || !(await ledger.isUnused()) ? 'named' : 'former'
         await store.setStage(stage)
       }
-      // A private repository may be an old copy, in which nobody else would see the pins that were removed since.
+      // The repository of an embedded node may have been restored from an old copy, with pins that were removed since.
+      // Only this peer can see those, so it scans at every start.
       if (stage === 'done' && ipfs.isPrivate()) stage = 'named'
       if (stage === 'done' && !mayHaveLostWrites?.()) this.#scanned.resolve()
       else this.#beginScans(stage)
@@ -101,7 +102,8 @@ export class Adoption implements Startable, Orphans {
     this.#unsubscribe()
     await this.#loop?.stop()
     this.#orphans.clear()
-    // The next start would take a CID that has been pinned and unpinned since the last scan for an orphan again.
+    // If an orphan was pinned and unpinned again since the last scan, the saved list still has it, and the next start
+    // would keep its content. So the list is saved without it.
     if (this.#repinned.size > 0)
       await this.#deps.store
         .saveOrphans(this.#saved())
@@ -130,7 +132,10 @@ export class Adoption implements Startable, Orphans {
     for await (const cid of this.#deps.store.savedOrphans?.() ?? []) if (!this.#repinned.has(cid)) yield cid
   }
 
-  /** Copies the nodes of leases from the former ledger. `BlockStore`, which starts later, then removes them. */
+  /**
+   * Uploads that were running when the peer left may have left temporary IPFS pins. This copies their entries from the
+   * former ledger, so that `BlockStore`, which starts later, removes those pins.
+   */
   async #inheritLeases(): Promise<void> {
     const { store, ledger } = this.#deps
     await using former = await store.openFormer()
@@ -182,7 +187,8 @@ export class Adoption implements Startable, Orphans {
   async #pass(stage: AdoptionStage, signal: AbortSignal): Promise<AdoptionStage> {
     const { store, state, ledger, policy, keepsUnnamedPins, goStoppedAt } = this.#deps
     this.#orphans.clear()
-    // A tracker that has started before the pinset arrived had nothing to presume.
+    // A tracker that starts with an empty ledger records all pins that are allocated to this peer as cluster-made. With
+    // crdt, the pinset may not have arrived by then, so that step is repeated here.
     if (policy.startsUnsynced && stage === 'former' && !keepsUnnamedPins && goStoppedAt === undefined)
       await presumeWanted({ ...this.#deps, config: {} }, { signal })
     if (stage !== 'done') await withdrawPresumptions(this.#deps, { signal })
@@ -200,7 +206,7 @@ export class Adoption implements Startable, Orphans {
     // This call is made only for its side effect: reading the ledger flushes its buffered entries to disk.
     await ledger.some(isPin)
     // Mark this peer's old pinset (from before it rejoined) as outdated, unless the current cluster is empty and has a
-    // different history. Such a cluster may have been bootstrapped by mistake, and this peer may still return to its
+    // different history. Such a cluster may have been bootstrapped by mistake, and this peer may still rejoin its
     // old cluster.
     if (isSameHistory || state.count > 0) await store.retireFormer()
     const next = this.#orphans.size > 0 ? 'named' : 'done'

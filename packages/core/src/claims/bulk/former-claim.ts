@@ -49,7 +49,7 @@ export function stepsKeepingLinks(
   return [pinMarks(claim).published === pinMarks(former).published ? step : { ...step, keepsLink: true }]
 }
 
-/** An undo asks for the content back, so an expiry that has passed does not return with it. */
+/** If the former expiry has passed, the undo does not restore it, since the claim would be removed again at once. */
 export const asUndone = (former: Claim, current: Claim | undefined, clock: Time): Claim =>
   isPast(former.expireAt, clock) && kindOf(former) !== 'upload' ? { ...former, expireAt: current?.expireAt } : former
 

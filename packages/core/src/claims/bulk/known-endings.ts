@@ -80,7 +80,7 @@ async function* runningLines(deps: BulkDeps, { signal }: AbortOptions): Lines {
 
 /**
  * A restore adds no version to a site. But the versions in the peer's own backup of a lost pinset were public until that
- * loss, so they return, unless they have been removed since.
+ * loss, so they are restored, unless they have been removed since.
  */
 async function servedVersions(
   { consensus }: BulkDeps,

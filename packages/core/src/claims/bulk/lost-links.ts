@@ -49,9 +49,9 @@ const started = (step: Step): Step => ({
 })
 
 /**
- * Moves the waiting steps to the plan. Shares and sites return only in a cluster that has never been used. Another ID
- * does not show that, since `state restore` and `state recover` change it. A takedown makes nothing public, so it also
- * returns in a used cluster, such as one whose first restore was interrupted.
+ * Moves the waiting steps to the plan. Shares and sites are restored only in a cluster that has never been used. Another
+ * cluster ID does not show that, since `state restore` and `state recover` change it. A takedown makes nothing public, so
+ * it is also restored in a used cluster, such as one whose first restore was interrupted.
  */
 export async function planLinks(deps: BulkDeps, plan: Plan, source: LinkSource, options: AbortOptions): Promise<void> {
   const { waiting, trailer, wasEmpty, merges } = source
