@@ -13,7 +13,7 @@ import type { Plan } from './plan.ts'
 import { basic, bodyOf, PATIENCE, together } from './requests.ts'
 
 export const HOUR_MS = 3_600_000
-/** Together they outlast a metric and its next check, and each is shorter than the interval of the pings. */
+/** Short steps of the clock. Together they outlast a metric and its next check, and each is shorter than a ping's interval. */
 const SHORT_STEPS = 5
 const SHORT_STEP_MS = 11_000
 /** Only catches hangs, even of a command that reads the disk image on a busy machine. */
@@ -83,7 +83,7 @@ async function expose({ host, setup }: LabPeer): Promise<Ports> {
   return ports
 }
 
-/** Three peers with the settings of `init`, a user and a gateway, their clock, and the machines beside them. */
+/** Three peers with the settings of `init`, a user, a gateway and S3, their clock, and the machines beside them. */
 export class Machines {
   readonly members: LabPeer[]
   /** The user's home directory. */
@@ -91,7 +91,7 @@ export class Machines {
   readonly laptop: Laptop
   readonly neighbours: Neighbours
   readonly cluster: LabCluster
-  /** The machine in the cupboard. */
+  /** The machine that replaces a dead one. */
   readonly #spare: LabPeer
   readonly #ports: ReadonlyMap<LabPeer, Ports>
   readonly #newRelease: NewRelease
@@ -216,10 +216,6 @@ export class Machines {
     return runCommand(this.#ctl, args, { env, cwd: home, enter, stdin, timeoutMs: COMMAND_MS })
   }
 
-  isUpgraded(peer: LabPeer): boolean {
-    return peer.setup.programs === this.#newRelease
-  }
-
   async ctl(peer: LabPeer, ...args: readonly string[]): Promise<string> {
     return outputOf(args, peer, await this.tryCtl(peer, args))
   }
@@ -253,7 +249,7 @@ export class Machines {
     if (code !== 0) throw new Error(`${peer.name} stopped with the exit code ${code}`)
   }
 
-  /** Steps 1 to 3 of CHANGELOG.md#upgrading. */
+  /** Backs the pinset up, checks each peer, and upgrades ctl. The changelog asks nothing more of this cluster. */
   async prepareUpgrade(): Promise<void> {
     await this.ctl(this.steady, 'backup', 'pins.backup')
     for (const peer of this.members) {
@@ -263,11 +259,9 @@ export class Machines {
     this.#ctl = this.#newRelease.ctl
   }
 
-  /** Step 4. The same restart turns S3 on, whose settings the last release rejects. */
   async upgrade(peer: LabPeer): Promise<void> {
     await this.#service(peer, 'upgrade-check')
     await this.stop(peer)
-    await this.#configure(peer)
     peer.start()
     await this.#service(peer, 'status', '--wait', '5m')
   }
@@ -288,7 +282,8 @@ export class Machines {
 
   async passHours(hours: number): Promise<void> {
     const end = this.#aheadMs + hours * HOUR_MS
-    // Peers take a long step for a suspension, which prolongs valid metrics. So those of an absent peer expire first.
+    // After a long step, a peer assumes that it was suspended, and prolongs the metrics that were still valid.
+    // So if a peer has gone off, short steps first let its metrics expire.
     if (this.#present.some(({ running }) => !running))
       for (let n = 0; n < SHORT_STEPS; n++) await this.#moveClock(this.#aheadMs + SHORT_STEP_MS)
     await this.#moveClock(end)
@@ -339,7 +334,7 @@ export class Machines {
   /** The settings that a join does not copy. */
   #configure(peer: LabPeer): Promise<void> {
     const peering = { 'ipfs_connector.embedded.peering': [this.neighbours.ownAddress] }
-    return peer.configure({ ...GATEWAY, ...peering, ...(this.isUpgraded(peer) && S3) })
+    return peer.configure({ ...GATEWAY, ...S3, ...peering })
   }
 
   async #service(peer: LabPeer, ...args: readonly string[]): Promise<void> {

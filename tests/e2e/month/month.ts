@@ -8,10 +8,10 @@ import { labObstacle, missingProgram } from '../lab/namespace.ts'
 import { CTL, SERVICE } from '../src/command.ts'
 import { Checks } from './checks.ts'
 import { checkDisks, checkMemory, type Usage, usageOf } from './leaks.ts'
-import { Machines, type NewRelease, outputOf } from './machines.ts'
+import { Machines, type NewRelease } from './machines.ts'
 import { MONTH_MUTANTS } from './mutants.ts'
 import { type Day, type Plan, planOf } from './plan.ts'
-import { restoreImage, restoreOnFreshClient, restoreWithCtl } from './restores.ts'
+import { restoreImage, restoreOnFreshClient } from './restores.ts'
 import { User } from './user.ts'
 
 /** By then, backups and snapshots are being displaced, and the steady peer has run this release for ten days. */
@@ -94,6 +94,7 @@ class Month {
   async run(resources: AsyncDisposableStack): Promise<void> {
     const [machines, checks] = [this.#machines, this.checks]
     await machines.found()
+    await this.#user.startRestic(resources)
     await this.#user.share()
     await this.#user.saveImage('new')
     let baseline: Usage | undefined
@@ -102,7 +103,6 @@ class Month {
       this.when = `day ${day.number}`
       this.#log(JSON.stringify(day, (_, value) => (value === false ? undefined : value)))
       await this.#morning(day, yesterday)
-      if (day.event === 'upgrade') await this.#user.startRestic(resources)
       await machines.passHours(12)
       await this.#evening(day)
       await machines.passHours(12)
@@ -157,19 +157,18 @@ class Month {
     if (publishes) await user.publish()
     if (pinsFromNetwork) await user.pinFromNetwork()
     if (removal !== undefined) await user.remove(this.#removals++ % 3 === 1 ? 'name' : 'cid')
-    if (event === 'changed image') await this.#saveImage('changed')
+    if (event === 'changed image') await this.#changeImage()
     // The last run ends the schedule, or `health` would miss a backup on the quiet days.
     const every = number === this.#plan.days.length ? '0' : '1d'
-    const isUpgraded = this.#machines.isUpgraded(this.#machines.steady)
-    await user.backUpAtNight({ isUnmounted: event === 'unmounted disk', every: isUpgraded ? every : undefined })
+    await user.backUpAtNight({ isUnmounted: event === 'unmounted disk', every })
   }
 
-  async #saveImage(state: 'unchanged' | 'changed'): Promise<void> {
-    await this.#user.saveImage(state)
+  async #changeImage(): Promise<void> {
+    await this.#user.saveImage('changed')
     await restoreImage(this.#machines, this.#random.pick(this.#machines.running), this.#user.image)
   }
 
-  /** CHANGELOG.md#upgrading */
+  /** docs/operations/upgrading.md#rolling-upgrade */
   async #upgrade(): Promise<void> {
     const [machines, { members, steady }] = [this.#machines, this.#machines]
     await machines.prepareUpgrade()
@@ -178,14 +177,10 @@ class Month {
       const other = this.#random.pick(members.filter((one) => one !== peer))
       await this.#user.writeDuring(other, machines.upgrade(peer))
     }
-    // The last release has stored the disk image malformed: docs/operations/upgrading.md#malformed-files.
-    const [{ image }, verify] = [this.#user, ['verify', '--full']]
-    const report = outputOf(verify, steady, await machines.tryCtl(steady, verify), 1)
-    if (!report.includes(`! ${image.cid}`))
-      throw new Error(`verify does not name the malformed ${image.cid}: ${report}`)
-    await restoreWithCtl(machines, steady, image, { by: 'name' })
-    await this.#saveImage('unchanged')
+    await machines.ctl(steady, 'verify', '--full')
+    await restoreImage(machines, steady, this.#user.image)
+    // An unchanged image could come from ctl's cache of files, and would then not test the new importer.
+    await this.#changeImage()
     await this.checks.health()
-    await machines.ctl(steady, 'finalize-upgrade')
   }
 }

@@ -82,6 +82,7 @@ export class Privacy {
     const reads: Read[] = [
       file,
       { ...file, path: `${file.path}?format=car` },
+      { ...file, path: `/content/name/Documents/${SECRET_FILE}` },
       { port: rest, path: `/folder/ipfs/${root}`, secret: SECRET_FILE },
       ...['/pins', '/requests'].map((path) => ({ port: rest, path, secret: root })),
       { port: pinsvc, path: '/pins?status=queued,pinning,pinned&limit=1000', secret: root },
@@ -91,7 +92,6 @@ export class Privacy {
     if (object !== undefined) {
       const [path, { cid, data }] = object
       reads.push(
-        { ...file, path: `/content/name/Documents/${SECRET_FILE}` },
         { port: rest, path: `/content/ipfs/${cid}`, secret: data },
         { port: rest, path: path.replace(/^(\/\w+)\//, '/buckets$1/content?key='), secret: data },
       )
@@ -139,9 +139,8 @@ export class Privacy {
     )
   }
 
-  /** An account can read what it has pinned. Release 1.3.0 lets it pin any CID. */
+  /** An account can read what it has pinned, so it must not be able to pin another's backup. */
   async #pinByCid(peer: LabPeer): Promise<void> {
-    if (!this.#machines.isUpgraded(peer)) return
     const [port, headers] = [this.#machines.portsOf(peer).rest, this.#machines.headersOf(OTHER)]
     const pin = (cid: string) => ({ port, method: 'POST', path: `/pins/${cid}`, headers })
     await bodyOf(pin(this.#user.flyer.cid))

@@ -28,9 +28,9 @@ export interface StoredImage extends Pinned {
 }
 
 export interface Night {
-  readonly isUnmounted?: boolean
-  /** The value of `--every`, which release 1.3.0 lacks. */
-  readonly every?: '1d' | '0' | undefined
+  readonly isUnmounted: boolean
+  /** The value of `--every`. */
+  readonly every: '1d' | '0'
 }
 
 const IMAGE = 'disk.img'
@@ -105,12 +105,12 @@ export class User {
   }
 
   /** Both nightly jobs start at the same time. */
-  async backUpAtNight({ isUnmounted = false, every }: Night): Promise<void> {
+  async backUpAtNight({ isUnmounted, every }: Night): Promise<void> {
     const { laptop } = this.#machines
     const all = await this.#work()
     const files = isUnmounted ? new Map([...all].filter(([path]) => !path.startsWith(`${DISK}/`))) : all
     if (isUnmounted) await laptop.unmount()
-    const save = this.#save(files, !isUnmounted, every === undefined ? [] : ['--every', every])
+    const save = this.#save(files, !isUnmounted, ['--every', every])
     await together(save, ...(this.restic ? [this.restic.backUp(files)] : []))
     if (isUnmounted) await laptop.mount()
   }
@@ -141,11 +141,10 @@ export class User {
   }
 
   /** Saves the disk image, of which only the last version is kept. */
-  async saveImage(state: 'new' | 'unchanged' | 'changed'): Promise<void> {
+  async saveImage(state: 'new' | 'changed'): Promise<void> {
     const path = join(this.#machines.home, IMAGE)
-    let image = state === 'new' ? newImage(this.#random) : this.image.image
-    if (state === 'changed') image = changedImage(this.#random, image)
-    if (state !== 'unchanged') await writeImage(path, image)
+    const image = state === 'new' ? newImage(this.#random) : changedImage(this.#random, this.image.image)
+    await writeImage(path, image)
     const [peer, args] = [this.#anyPeer(), ['save', '--keep', '1', path]]
     const cid = outputOf(args, peer, await this.#machines.tryCtl(peer, args, { as: OWNER }))
     this.#image = { name: IMAGE, owner: OWNER, cid, image }
@@ -185,7 +184,7 @@ export class User {
     await stranger.call('repo/gc')
   }
 
-  /** A removal by CID leaves the content unpinned, and one by name holds it. */
+  /** After a removal by name, `ipfs gc` spares the content for the grace period. After one by CID, it does not. */
   async remove(by: 'cid' | 'name'): Promise<void> {
     const dataset = this.#random.pick([...this.#datasets])
     await this.#ctl('pin', 'rm', dataset[by])

@@ -8,14 +8,14 @@ import type { Programs } from './command.ts'
 const ROOT = join(import.meta.dirname, '../../..')
 const CACHE = join(import.meta.dirname, '../.cache')
 
-/** The commit of the last release, 1.3.0. */
-export const LAST_RELEASE = '5d44e1bf'
+/** The commit of the last release, 2.0.0. */
+export const LAST_RELEASE = '4ecf96fae'
 
 const BUILD = `
 git -C "$1" archive "$2" | tar -x
 pnpm install --frozen-lockfile --ignore-scripts
 PATH=$PWD/node_modules/.bin:$PATH
-for app in packages/dashboard apps/ctl apps/service; do [ ! -d $app ] || (cd $app && node build.ts); done`
+for app in packages/dashboard apps/ctl apps/service; do (cd $app && node build.ts); done`
 
 /** False in a shallow clone, and without git. */
 export const hasCommit = (commit: string): boolean =>
@@ -41,10 +41,6 @@ export async function releaseAt(commit: string): Promise<Programs> {
   const link = join(CACHE, `${commit}.release`)
   if (!existsSync(link)) await build(commit, link)
   const folder = await realpath(link)
-  const programOf = (app: string) => {
-    const launcher = join(folder, `apps/${app}/bin/ipfs-cluster-${app}`)
-    // The first release has no shell launchers.
-    return existsSync(launcher) ? launcher : `${launcher}.cjs`
-  }
+  const programOf = (app: string) => join(folder, `apps/${app}/bin/ipfs-cluster-${app}`)
   return { service: programOf('service'), ctl: programOf('ctl') }
 }

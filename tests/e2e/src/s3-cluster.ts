@@ -1,6 +1,7 @@
 import { parseEnv } from 'node:util'
 import { ADMIN, WITH_ADMIN } from './accounts.ts'
 import { TestCluster } from './cluster.ts'
+import type { Programs } from './command.ts'
 import type { Peer, PeerSetup } from './peer.ts'
 import { freePorts } from './ports.ts'
 
@@ -30,6 +31,8 @@ export const asAdmin = async (peer: Peer, ...args: string[]): Promise<string> =>
 export interface S3ClusterOptions {
   /** The IPFS node of each peer. Default: three embedded ones. */
   readonly nodes?: readonly PeerSetup['ipfs'][]
+  /** The executables, if the peers should run another release. */
+  readonly programs?: Programs
   /** Keys of service.json, given as dotted paths. */
   readonly settings?: Record<string, unknown>
 }
@@ -42,14 +45,18 @@ export interface S3Cluster extends AsyncDisposable {
 }
 
 export async function startS3Cluster(options: S3ClusterOptions = {}): Promise<S3Cluster> {
-  const { nodes = ['embedded', 'embedded', 'embedded'], settings } = options
+  const { nodes = ['embedded', 'embedded', 'embedded'], programs, settings } = options
   await using starting = new AsyncDisposableStack()
   const cluster = starting.use(await TestCluster.create())
   const { folder, peers } = cluster
   const ports = await freePorts(nodes.length)
   for (const [n, ipfs] of nodes.entries()) {
     const listen = { 'api.s3.http_listen_multiaddress': `/ip4/127.0.0.1/tcp/${ports[n]}` }
-    await (await cluster.addPeer({ ipfs })).configure({ ...listen, ...WITH_ADMIN, ...settings })
+    await (await cluster.addPeer({ ipfs, ...(programs && { programs }) })).configure({
+      ...listen,
+      ...WITH_ADMIN,
+      ...settings,
+    })
   }
   await cluster.startFixed()
   const [first] = peers

@@ -1,6 +1,3 @@
-import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
-import { PUBLIC_BACKUPS } from '@cluster/interface'
 import { expect, it } from 'vitest'
 import { ADMIN, adminOf, newAccount, WITH_ADMIN } from '../src/accounts.ts'
 import { Backup, BULK_BYTES, packBytes, type Route } from '../src/backups.ts'
@@ -30,12 +27,7 @@ async function restart(peer: Peer, programs?: Programs): Promise<void> {
   await peer.ready()
 }
 
-const formatsOf = (peers: readonly Peer[]): Promise<number[]> =>
-  Promise.all(
-    peers.map(async ({ setup }) => JSON.parse(await readFile(join(setup.folder, 'raft.format'), 'utf8')).format),
-  )
-
-/** Three peers of 1.3.0, whose administrator and tenant each have a default backup and one with `--keep 3`. */
+/** Three peers of the last release, whose administrator and tenant each have a default backup and one with `--keep 3`. */
 async function backedUp(cluster: TestCluster, old: Programs) {
   const peers = await cluster.addPeers(3, { programs: old })
   const [peer] = peers
@@ -64,7 +56,7 @@ async function backedUp(cluster: TestCluster, old: Programs) {
 
 const lastNights = ({ nights }: Backup, count: number): number[] => [...nights.keys()].slice(-count)
 
-it('backups of 1.3.0 restore, and go on with their changes alone, in each step of an upgrade', options, async () => {
+it('backups restore, and go on with their changes alone, in each step of an upgrade', options, async () => {
   const old = await releaseAt(LAST_RELEASE)
   await using cluster = await TestCluster.create()
   const { peers, defaults, counted, all } = await backedUp(cluster, old)
@@ -73,76 +65,31 @@ it('backups of 1.3.0 restore, and go on with their changes alone, in each step o
   if (!upgraded || !member) throw new Error('three peers')
   const latest = { ctl: CTL, peer: upgraded }
 
-  /** Night 0 is the only one of its day. A peer of 1.3.0 may leave versions for the next night to release. */
-  const saveAll = async (route: Route, { isExact }: { isExact: boolean }) => {
+  const saveAll = async (route: Route) => {
     const stored = await packBytes(route.peer)
     for (const sent of await Promise.all(all.map((backup) => backup.save(route))))
       expect(sent).toBeLessThan(CHANGES_MAX)
     expect((await packBytes(route.peer)) - stored).toBeLessThan(CHANGES_MAX)
     await within(30_000, peers, async () => {
       for (const backup of counted) expect(await backup.kept(latest), backup.name).toEqual(lastNights(backup, 3))
-      for (const backup of defaults) {
-        const wanted = [0, ...lastNights(backup, 7)]
-        expect(await backup.kept(latest), backup.name).toEqual(isExact ? wanted : expect.arrayContaining(wanted))
-      }
+      // Night 0 is the only one of its day, so the default policy keeps it.
+      for (const backup of defaults)
+        expect(await backup.kept(latest), backup.name).toEqual([0, ...lastNights(backup, 7)])
     })
   }
 
   await restart(upgraded)
   await Promise.all(all.map((backup) => backup.expectRestores(latest)))
-  await saveAll(latest, { isExact: false })
-  await saveAll({ ctl: old.ctl, peer: member }, { isExact: false })
-  await saveAll({ ctl: CTL, peer: member }, { isExact: false })
-  await saveAll({ ctl: old.ctl, peer: upgraded }, { isExact: false })
-  expect(await leaderOf(peers)).toBe(leader)
-  await expect(adminOf(upgraded).finalizeUpgrade()).rejects.toThrow('runs an earlier release')
+  for (const ctl of [CTL, old.ctl]) for (const peer of [upgraded, member]) await saveAll({ ctl, peer })
+  expect(await leaderOf(peers), 'so far, the leader has run the last release').toBe(leader)
 
   for (const peer of [member, leader]) await restart(peer)
-  await saveAll({ ctl: old.ctl, peer: leader }, { isExact: true })
-  // The way back is still open.
+  await saveAll(latest)
   await restart(member, old)
-  await saveAll({ ctl: old.ctl, peer: member }, { isExact: true })
-  await expect(adminOf(upgraded).finalizeUpgrade()).rejects.toThrow('runs an earlier release')
-  await restart(member)
-  expect(await formatsOf(peers)).toEqual([4, 4, 4])
-
-  const usage = async () => (await adminOf(upgraded).account('tenant')).usage.bytes
-  expect(await usage()).toBeGreaterThan(11 * BULK_BYTES)
-  expect(await adminOf(upgraded).finalizeUpgrade()).toMatchObject({ hasSwitched: true })
-  expect(await formatsOf(peers)).toEqual([5, 5, 5])
-  await within(60_000, peers, async () => expect(await usage()).toBeLessThan(2.2 * BULK_BYTES))
-  await saveAll(latest, { isExact: true })
-  await Promise.all(all.map((backup) => backup.expectRestores(latest)))
-})
-
-it('a first account keeps the way back to 1.3.0 open, and the switch shuts that release out', options, async () => {
-  const old = await releaseAt(LAST_RELEASE)
-  await using cluster = await TestCluster.create()
-  const [founder, joiner] = [await cluster.addPeer({ programs: old }), await cluster.addPeer()]
-  const peers = [founder, joiner]
-  for (const peer of peers) await peer.configure(WITH_ADMIN)
-  founder.start()
-  await founder.ready()
-  await restart(founder)
-  joiner.start({ args: ['--bootstrap', founder.address] })
-  await joiner.ready()
-  await newAccount(joiner, 'tenant')
-  expect(await formatsOf(peers)).toEqual([4, 4])
-  await restart(founder, old)
-  await within(30_000, peers, () => adminOf(founder).suspendAccount('tenant'))
-
-  await restart(founder)
-  await within(30_000, peers, () => adminOf(founder).finalizeUpgrade())
-  expect(await founder.stop()).toBe(0)
-  founder.setup.programs = old
-  expect((await founder.service(['daemon'])).stderr).toContain('in format 5; this version reads formats up to 4')
-  founder.setup.programs = undefined
-  founder.start()
-  await founder.ready()
-  // Release 1.3.0 does not tell whether its node is private, which would be the first reason to refuse it.
-  await adminOf(founder).pin(PUBLIC_BACKUPS.cid)
-  const late = await cluster.addPeer({ programs: old })
-  late.start({ args: ['--bootstrap', founder.address] })
-  await within(60_000, [late], async () => expect(late.log).toContain('runs an earlier release'))
-  expect(await Array.fromAsync(adminOf(founder).peers())).toHaveLength(2)
+  await saveAll({ ctl: old.ctl, peer: member })
+  await Promise.all(all.map((backup) => backup.expectRestores({ ctl: old.ctl, peer: member })))
+  // The tenant has two backups, and the versions of each share their large file.
+  await within(60_000, peers, async () =>
+    expect((await adminOf(upgraded).account('tenant')).usage.bytes).toBeLessThan(2.2 * BULK_BYTES),
+  )
 })

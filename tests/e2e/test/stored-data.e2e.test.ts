@@ -93,7 +93,8 @@ async function expectLists(peer: Peer, client: Client, lists: Recording['lists']
 async function expectContent(client: Client, { files, tokens, pages, blocked }: Recording): Promise<void> {
   for (const [path, content] of Object.entries(files)) {
     const response = await client.fetch('admin', `/content/ipfs/${path}`)
-    expect([path, response.status, (await response.bytes()).toBase64()]).toEqual([path, 200, content])
+    const read = Buffer.from(await response.bytes()).toString('base64')
+    expect([path, response.status, read]).toEqual([path, 200, content])
   }
   for (const name of Object.keys(tokens))
     expect((await client.list(name, '/account')).items).toMatchObject([{ account: { name } }])

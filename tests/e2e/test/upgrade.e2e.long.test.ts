@@ -1,11 +1,11 @@
-import { Kubo, kuboMissing, skipFor } from '@cluster/testkit'
+import { eventually, Kubo, kuboMissing, skipFor } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { TestCluster } from '../src/cluster.ts'
 import { file, labelsOf } from '../src/contents.ts'
-import { addText, pinnedEverywhere } from '../src/pins.ts'
+import { addText, cidOf, expectPins, pin, pinnedEverywhere } from '../src/pins.ts'
 import { LAST_RELEASE, releaseAt } from '../src/releases.ts'
 import { type Machine, untilLeasesEnd } from '../src/stored-blocks.ts'
-import { expectAll, inHistory, underWrites, upgrade } from '../src/upgrades.ts'
+import { inHistory, upgrade } from '../src/upgrades.ts'
 import {
   collect,
   destinationOf,
@@ -18,6 +18,7 @@ import {
   upload,
   uploadEachKind,
 } from '../src/uploads.ts'
+import { Writers } from '../src/writers.ts'
 
 it('a crdt cluster replicates between both releases during a rolling upgrade', inHistory(LAST_RELEASE), async () => {
   const programs = await releaseAt(LAST_RELEASE)
@@ -30,14 +31,20 @@ it('a crdt cluster replicates between both releases during a rolling upgrade', i
   }
   await Promise.all(peers.map((peer) => peer.ready()))
   const pins: string[] = []
+  const writers = new Writers(peers, {
+    async pin(peer, text) {
+      await pin(peer, cidOf(text))
+      pins.push(cidOf(text))
+    },
+  })
   for (const peer of peers) {
-    await underWrites(peers, pins, () => upgrade(peer))
+    await writers.during(() => upgrade(peer))
     for (const writer of peers) {
       const content = await addText(writer, 'file', `added through ${writer.name} after the upgrade of ${peer.name}`)
       await pinnedEverywhere(writer, content, peers, 60_000)
       pins.push(content)
     }
-    await expectAll(peers, pins)
+    for (const each of peers) await eventually(() => expectPins(each, pins), { timeoutMs: 20_000 })
   }
 })
 
