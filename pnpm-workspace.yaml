@@ -12,8 +12,6 @@ allowBuilds:
   classic-level: true
   # Only compiles if there is no prebuilt binary.
   koffi: false
-  # Only prints a notice.
-  protobufjs: false
 overrides:
   # Mobile only; it pulls in 300 packages that Node never loads.
   react-native-webrtc: "-"
@@ -27,6 +25,8 @@ overrides:
   "@ipfs-shipyard/pinning-service-compliance>ipfsd-ctl": "-"
   "@ipfs-shipyard/pinning-service-compliance>kubo": "-"
   "@ipfs-shipyard/pinning-service-compliance>kubo-rpc-client": "-"
+  # It declares only rollup 3 and 4, but works with 5: tools/build/plugin-types.slow.long.test.ts checks its output.
+  "rollup-plugin-dts>rollup:peer": "^5"
 packageExtensions:
   # Its schema checks need the joi that enjoi was written for, not the suite's own.
   oas2joi:

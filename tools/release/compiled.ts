@@ -19,19 +19,19 @@ const LIBRARIES: Readonly<Record<string, readonly Library[]>> = {
     { name: 'LevelDB', file: 'deps/leveldb/leveldb-1.20/LICENSE' },
     { name: 'Snappy', file: 'deps/snappy/snappy/COPYING' },
   ],
-  'sodium-native@5.3.0': [
+  'sodium-native@5.4.0': [
     { name: 'libsodium', license: 'ISC', copyright: '2013-2026 Frank Denis' },
     { name: 'libjstl', license: 'Apache-2.0', copyright: 'the authors of libjstl' },
     { name: 'libnapish', license: 'Apache-2.0', copyright: '2026 Holepunch Inc' },
     { name: 'PBKDF2', file: 'extensions/pbkdf2/pbkdf2.h' },
   ],
-  'koffi@3.5.1': [
+  'koffi@3.6.0': [
     { name: 'node-addon-api', file: 'vendor/node-addon-api/LICENSE.md' },
     { name: 'node-api-headers', file: 'vendor/node-api-headers/LICENSE' },
   ],
   // The binaries of koffi.
-  '@koromix/koffi-linux-arm64@3.5.1': [],
-  '@koromix/koffi-linux-x64@3.5.1': [],
+  '@koromix/koffi-linux-arm64@3.6.0': [],
+  '@koromix/koffi-linux-x64@3.6.0': [],
 }
 
 /** Returns the notices of the libraries in a package's binaries. Throws if it has binaries, but no entry. */
