@@ -1,6 +1,6 @@
 # syntax=docker/dockerfile:1
 # Builds from the archives written by `pnpm release`: docker build --tag ipfs-cluster .
-FROM debian:bookworm-slim
+FROM debian:trixie-slim
 ARG TARGETARCH
 # Default: the highest version in dist/.
 ARG VERSION

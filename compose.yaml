@@ -6,7 +6,7 @@
 name: ipfs-cluster
 
 x-ipfs: &ipfs
-  image: ipfs/kubo:v0.43.0
+  image: ipfs/kubo:v0.43.2
   restart: unless-stopped
   # The image runs the scripts of this directory at each start.
   configs: [{ source: kubo-sync, target: /container-init.d/sync.sh }]

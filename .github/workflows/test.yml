@@ -33,21 +33,21 @@ jobs:
       # The tests create network and mount namespaces, and need an init process to reap orphans.
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The upgrade tests build earlier releases from the history.
           fetch-depth: 0
           persist-credentials: false
       - name: Give the checkout to root, since git refuses the repositories of other users
         run: chown -R root:root . "$HOME"
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         if: startsWith(matrix.command, 'test:')
         with:
           go-version-file: tests/kubo/go.mod
           cache-dependency-path: |
             tests/kubo/go.sum
             tests/interop/gopeer/go.sum
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: bash .ci/run ${{ matrix.command }}

@@ -22,7 +22,7 @@ storage: 10Gi
 storageClass: ""
 
 kubo:
-  image: ipfs/kubo:v0.43.0
+  image: ipfs/kubo:v0.43.2
   resources: {}
   storage: 100Gi
   # Kubo's Datastore.StorageMax, from which the cluster computes the free space. Keep it below `storage`.
