@@ -3,11 +3,9 @@ import { dirname, join } from 'node:path'
 import { transformSync } from 'esbuild'
 
 const EXAMPLE = join(import.meta.dirname, '../../../examples/cluster-plugin-hello')
-/**
- * The directory of the @oclif/core version that is used by plugins from oclif's generator. Our programs use a newer
- * version.
- */
-const OCLIF = join(import.meta.dirname, '../node_modules/oclif-core-4')
+/** The packages of oclif by major version. `oclif generate` writes plugins for 4. The example and the programs use 5. */
+const OCLIF = { 4: 'oclif-core-4', 5: '@oclif/core' }
+type OclifMajor = keyof typeof OCLIF
 
 /** What `oclif manifest` does. Like that command, it imports the plugin's commands outside of any program. */
 const MANIFEST = `
@@ -17,10 +15,11 @@ const plugin = new Plugin({ root: process.cwd(), type: 'core', ignoreManifest: t
 await plugin.load()
 writeFileSync('oclif.manifest.json', JSON.stringify(plugin.manifest))`
 
-/** Makes the generator's version of oclif importable from everything below a directory. */
-export function linkOclif(folder: string): void {
+/** Makes oclif importable from everything below a directory, by default in the generator's version. */
+export function linkOclif(folder: string, major: OclifMajor = 4): void {
   mkdirSync(join(folder, 'node_modules/@oclif'), { recursive: true })
-  symlinkSync(realpathSync(OCLIF), join(folder, 'node_modules/@oclif/core'))
+  const oclif = realpathSync(join(import.meta.dirname, '../node_modules', OCLIF[major]))
+  symlinkSync(oclif, join(folder, 'node_modules/@oclif/core'))
 }
 
 /** Builds the oclif-generated example plugin. It lists no dependencies, so that npm needs no network: see `linkOclif`. */
@@ -38,9 +37,9 @@ export function buildGeneratedPlugin(target: string, version = '0.0.0'): void {
 }
 
 /** Installs the plugin as release 1.0.0 did, without the command that only ipfs-cluster-ctl can load. */
-export function installGeneratedPlugin(folder: string): void {
+export function installGeneratedPlugin(folder: string, major?: OclifMajor): void {
   const target = join(folder, 'node_modules/cluster-plugin-hello')
-  linkOclif(target)
+  linkOclif(target, major)
   buildGeneratedPlugin(target)
   rmSync(join(target, 'dist/commands/pin'), { recursive: true })
   writeFileSync(join(folder, 'package.json'), '{"dependencies":{"cluster-plugin-hello":"0.0.0"}}')
