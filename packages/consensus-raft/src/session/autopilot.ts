@@ -59,7 +59,7 @@ export class Autopilot {
   readonly #deps: AutopilotDeps
   readonly #health: HealthTracker
   readonly #loop: Loop
-  readonly #unsubscribe: readonly (() => void)[]
+  readonly #subscriptions = new DisposableStack()
   #seen: RaftChange | undefined
   #changedAt = 0
   #handovers = 0
@@ -84,15 +84,13 @@ export class Autopilot {
       return (await this.#check({ signal })) ? tickMs : undefined
     }
     this.#loop = workers.add({ name: 'choosing the voters', logger: deps.logger, intervalMs, run })
-    this.#unsubscribe = [
-      raft.onChange((change) => this.#onChange(change)),
-      ...(policy ? [policy.onChange(() => this.#loop.trigger())] : []),
-    ]
+    this.#subscriptions.defer(raft.onChange((change) => this.#onChange(change)))
+    if (policy) this.#subscriptions.defer(policy.onChange(() => this.#loop.trigger()))
     this.#loop.trigger()
   }
 
   stop(): void {
-    for (const unsubscribe of this.#unsubscribe) unsubscribe()
+    this.#subscriptions.dispose()
     void this.#loop.stop()
   }
 

@@ -26,7 +26,7 @@ const TICKS_AFTER_PAUSE = 4
  */
 export class Freshness {
   readonly #deps: FreshnessDeps
-  readonly #unsubscribe: readonly (() => void)[]
+  readonly #subscriptions = new DisposableStack()
   /** The last time, in monotonic milliseconds, at which this peer had applied all committed log entries. */
   #freshAt: number | undefined
   /**
@@ -54,8 +54,8 @@ export class Freshness {
     this.#seen = { monotonic: clock.monotonic(), wall: clock.now() }
     this.tickMs = Math.max(deps.leaseMs ?? 0, TICK_MIN_MS)
     this.#timer = clock.schedule(this.tickMs, () => this.#tick())
-    this.#unsubscribe = [
-      watch.onCommit((index) => this.#onCommit(index)),
+    this.#subscriptions.defer(watch.onCommit((index) => this.#onCommit(index)))
+    this.#subscriptions.defer(
       raft.onChange(({ role, term }) => {
         this.#noticePause()
         if (role !== 'leader') {
@@ -63,7 +63,7 @@ export class Freshness {
           this.#lead = undefined
         } else if (this.#lead?.term !== term) this.#lead = { term, from: raft.status().lastIndex }
       }),
-    ]
+    )
   }
 
   now(): StateAge {
@@ -86,7 +86,7 @@ export class Freshness {
 
   stop(): void {
     this.#timer.cancel()
-    for (const unsubscribe of this.#unsubscribe) unsubscribe()
+    this.#subscriptions.dispose()
   }
 
   #tick(): void {

@@ -44,7 +44,7 @@ export class Membership {
   readonly #deps: MembershipDeps
   readonly #stop = new AbortController()
   readonly #watchers = new Set<() => void>()
-  readonly #unsubscribe: (() => void)[]
+  readonly #subscriptions = new DisposableStack()
   readonly #onReady: (() => void)[] = []
   readonly #onRemoved = new Set<() => void>()
   /**
@@ -62,11 +62,9 @@ export class Membership {
   /** The raft node must have been started. */
   constructor(deps: MembershipDeps) {
     this.#deps = deps
-    this.#unsubscribe = [
-      deps.raft.onChange(({ configuration }) => this.#update(configuration)),
-      deps.watch.onHeard(() => this.#update(this.#configuration)),
-      ...(deps.voting ? [deps.voting.policy.onChange(() => this.#update(this.#configuration))] : []),
-    ]
+    this.#subscriptions.defer(deps.raft.onChange(({ configuration }) => this.#update(configuration)))
+    this.#subscriptions.defer(deps.watch.onHeard(() => this.#update(this.#configuration)))
+    if (deps.voting) this.#subscriptions.defer(deps.voting.policy.onChange(() => this.#update(this.#configuration)))
     this.#update(deps.raft.status().configuration)
     // Accept a commit index from any member, and also from the leader that raft follows. That leader may not be a known
     // member, if it joined while this peer was offline. If this peer has no peerset yet, accept a commit index from any
@@ -267,7 +265,7 @@ export class Membership {
 
   /** Rejects current and future waiters with `reason`. */
   stop(reason: ClusterError = new ClusterError('STOPPED', {})): void {
-    for (const unsubscribe of this.#unsubscribe) unsubscribe()
+    this.#subscriptions.dispose()
     this.#stop.abort(reason)
   }
 

@@ -30,7 +30,7 @@ export class SecondClusterWatch {
   readonly #found = Promise.withResolvers<unknown>()
   readonly #stop = new AbortController()
   readonly #greeting = new Set<PeerId>()
-  readonly #unsubscribe: readonly (() => void)[]
+  readonly #subscriptions = new DisposableStack()
   #origin: Origin | undefined
   #wasAlwaysAlone: boolean
   #saving = Promise.resolve()
@@ -44,10 +44,8 @@ export class SecondClusterWatch {
     this.#own = own
     this.#origin = origin
     this.#wasAlwaysAlone = wasAlwaysAlone
-    this.#unsubscribe = [
-      deps.logStatuses.onStatus((from, theirs) => this.#check(from, theirs)),
-      deps.network.connections.onConnect((peer) => this.#greet(peer)),
-    ]
+    this.#subscriptions.defer(deps.logStatuses.onStatus((from, theirs) => this.#check(from, theirs)))
+    this.#subscriptions.defer(deps.network.connections.onConnect((peer) => this.#greet(peer)))
     for (const [from, theirs] of deps.logStatuses.received) this.#check(from, theirs)
     this.#greet(undefined)
   }
@@ -68,7 +66,7 @@ export class SecondClusterWatch {
 
   end(): Promise<void> {
     this.#stop.abort()
-    for (const unsubscribe of this.#unsubscribe) unsubscribe()
+    this.#subscriptions.dispose()
     return this.#saving
   }
 
