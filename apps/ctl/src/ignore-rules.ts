@@ -76,8 +76,7 @@ export function ignoreRulesOf(rules: readonly Rule[], roots: readonly string[]):
   const matchers = new Map<string, ReturnType<typeof matchersOf>>()
   return {
     ignores(path, root = roots[0] ?? '.') {
-      const current = matchers.get(root) ?? matchersOf(root)
-      matchers.set(root, current)
+      const current = matchers.getOrInsertComputed(root, matchersOf)
       const { ignored, unignored } = current.all.test(path)
       for (const { rule, own, asPath } of ignored || unignored ? current.each : []) {
         if (!own.ignores(path)) continue

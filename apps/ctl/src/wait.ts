@@ -224,7 +224,7 @@ export async function settledStatus(
   const end = watch.elapsed() + SETTLE_MS
   for (;;) {
     const info = await client.status(cid, { mode })
-    const isSettled = [...info.peerMap.values()].every(({ status }) => SETTLED[target].has(status))
+    const isSettled = info.peerMap.values().every(({ status }) => SETTLED[target].has(status))
     if (isSettled || watch.elapsed() >= end) return info
     await watch.pause(SETTLE_POLL_MS)
   }

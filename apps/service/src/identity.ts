@@ -59,7 +59,7 @@ export function parseIdentity({ id, private_key }: IdentityKeys, file: string): 
 
 /** Formats identity.json as Go does. */
 export const formatIdentity = ({ id, privateKey, keyReference }: Identity): string =>
-  formatJson({ id, private_key: keyReference ?? Buffer.from(privateKeyToProtobuf(privateKey)).toString('base64') }, 4)
+  formatJson({ id, private_key: keyReference ?? privateKeyToProtobuf(privateKey).toBase64() }, 4)
 
 /** Overrides the values from the file with CLUSTER_ID and CLUSTER_PRIVATEKEY, if set. */
 export function withEnvironment(keys: IdentityKeys, env: Environment): IdentityKeys {

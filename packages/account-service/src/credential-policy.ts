@@ -106,14 +106,12 @@ export class CredentialPolicy {
    */
   confirm({ from, name, connection }: IncomingCall): Promise<void> | undefined {
     if (name === 'Cluster.RequireCredentials' || name.startsWith('Cluster.PrepareAccounts')) return undefined
-    const known = this.#confirmations.get(connection)
-    if (known !== undefined) return known
-    const confirmation = this.#confirm(from).catch((err: unknown) => {
-      this.#confirmations.delete(connection)
-      throw err
-    })
-    this.#confirmations.set(connection, confirmation)
-    return confirmation
+    return this.#confirmations.getOrInsertComputed(connection, () =>
+      this.#confirm(from).catch((err: unknown) => {
+        this.#confirmations.delete(connection)
+        throw err
+      }),
+    )
   }
 
   /** A timeout is PEER_UNREACHABLE, which tells a peer that is down from one that has failed to do as asked. */

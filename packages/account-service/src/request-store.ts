@@ -127,8 +127,7 @@ async function* formerRequests(
   const places = new Map<string, string>()
   const orderOf = (request: RequestRecord): string | undefined => {
     if (account === undefined || request.keep === undefined) return undefined
-    if (!places.has(request.id)) places.set(request.id, ageKey(request, 'newest'))
-    return places.get(request.id)
+    return places.getOrInsertComputed(request.id, () => ageKey(request, 'newest'))
   }
   for await (const chunk of scanHistory(store.rows, { account, operation }, options)) {
     const claims = chunk.flatMap(({ owner, former }) => {

@@ -11,7 +11,7 @@ export const ownCharge = ({ share, size = 0 }: Charged): number => share?.bytes 
 /** The number of requests with each size. */
 type Sizes = Map<number, number>
 
-const largest = (sizes: Sizes): number => [...sizes.keys()].reduce((a, b) => Math.max(a, b), 0)
+const largest = (sizes: Sizes): number => sizes.keys().reduce((a, b) => Math.max(a, b), 0)
 
 export const chargeOf = (tables: Tables, { account, cid }: Charged): number =>
   largest(new Map(tables.sizes(account, cid)))

@@ -119,8 +119,7 @@ class Trial {
 
   #note(request: StoredRequest): void {
     if (!isPendingReplacement(request)) return
-    const key = keyOf(request)
-    this.#replacements.set(key, (this.#replacements.get(key) ?? new Set<string>()).add(request.id))
+    this.#replacements.getOrInsert(keyOf(request), new Set()).add(request.id)
   }
 
   #replacementsFor(request: StoredRequest): readonly StoredRequest[] {

@@ -126,8 +126,7 @@ export class Bitswap {
   }
 
   #connected(peer: PeerId): Partner {
-    const partner = this.#partners.get(String(peer)) ?? this.#newPartner(peer)
-    this.#partners.set(String(peer), partner)
+    const partner = this.#partners.getOrInsertComputed(String(peer), () => this.#newPartner(peer))
     this.#fetcher.add(partner.source)
     return partner
   }

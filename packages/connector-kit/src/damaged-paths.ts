@@ -35,8 +35,7 @@ export class DamagedPaths {
     let path = ''
     for (const { cid, parent } of chain.reverse().slice(0, DEPTH_MAX)) {
       if (parent === undefined) continue
-      const names = this.#names.get(parent) ?? this.#namesIn(parent, signal)
-      this.#names.set(parent, names)
+      const names = this.#names.getOrInsertComputed(parent, () => this.#namesIn(parent, signal))
       const name = (await names).get(cid.toString())
       if (name) path += `/${name}`
     }

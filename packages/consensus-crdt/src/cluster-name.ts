@@ -20,11 +20,7 @@ export function watchClusterName(
 ): (peer: PeerId) => Promise<boolean | undefined> {
   const own = topicOf(name)
   const answers = new Map<PeerId, PromiseWithResolvers<boolean | undefined>>()
-  const answerOf = (peer: PeerId) => {
-    const answer = answers.get(peer) ?? Promise.withResolvers()
-    answers.set(peer, answer)
-    return answer
-  }
+  const answerOf = (peer: PeerId) => answers.getOrInsertComputed(peer, () => Promise.withResolvers())
   libp2p.services.pubsub.addEventListener('subscription-change', ({ detail: { peerId, subscriptions } }) => {
     const topics = subscriptions.filter(({ subscribe, topic }) => subscribe && CLUSTER_TOPIC.test(topic))
     if (topics.length > 0) answerOf(`${peerId}`).resolve(topics.some(({ topic }) => topic === own))

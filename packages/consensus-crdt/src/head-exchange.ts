@@ -74,7 +74,7 @@ export class HeadExchange {
     const { isWaiting } = sync
     // While a peer fetches its first nodes, its heads must not be taken for those of the cluster.
     if (isWaiting ? !replica.isSynced : !sync.hasBeenSynced) throw new ClusterError('STARTING', {})
-    const heads = Buffer.from(replica.announcement).toString('base64')
+    const heads = replica.announcement.toBase64()
     const lists = isWaiting && { awaited: [...this.#awaited], waiting: [...this.#waiting] }
     return JSON.stringify({ topic, heads, isWaiting, ...lists } satisfies z.input<typeof reply>)
   }
@@ -124,7 +124,7 @@ export class HeadExchange {
   /** The peers of a new cluster, or of one that restarts as a whole, would otherwise wait for each other. */
   #areAllWaiting(): boolean {
     const haveReplied = this.#deps.expected.every((peer) => this.#isWaiting(peer))
-    return haveReplied && [...this.#awaited].every((peer) => this.#waiting.has(peer))
+    return haveReplied && this.#awaited.isSubsetOf(this.#waiting)
   }
 
   #acceptHeadsOfWaiting(): void {

@@ -78,7 +78,7 @@ export class Dag {
   /** One of the nodes with this priority, which must be a multiple of `STRIDE_MIN`. */
   at(priority: number): NodeId | undefined {
     const id = this.#level.getSync(`p${priority}`)
-    return id && Buffer.from(id).toString('hex')
+    return id?.toHex()
   }
 
   /** Adds new nodes to `batch`. Call the returned function once the batch is written. */

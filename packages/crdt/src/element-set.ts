@@ -145,7 +145,7 @@ export class ElementSet {
 
   #originOf(key: string, id: NodeId): NodeId | undefined {
     const origin = this.#level.getSync(originKey(key, id))
-    return origin && Buffer.from(origin).toString('hex')
+    return origin?.toHex()
   }
 
   #read(record: string): Stored | undefined {

@@ -37,11 +37,7 @@ export const emptyKeyDelta = (): KeyDelta => ({ added: new Map(), removed: new S
 /** Groups deltas by key. If a node has a key twice, the last value counts. */
 export function deltasByKey(nodes: Iterable<{ readonly id: NodeId; readonly delta: Delta }>): Map<string, KeyDelta> {
   const keys = new Map<string, KeyDelta>()
-  const of = (key: string): KeyDelta => {
-    const found = keys.get(key) ?? emptyKeyDelta()
-    keys.set(key, found)
-    return found
-  }
+  const of = (key: string): KeyDelta => keys.getOrInsertComputed(key, emptyKeyDelta)
   for (const { id, delta } of nodes) {
     for (const tombstone of delta.tombstones) {
       const change = of(tombstone.key)

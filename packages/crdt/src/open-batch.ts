@@ -18,8 +18,7 @@ export interface Pending {
 
 export const pendingKey = (key: string): string => `b${key}`
 
-export const encodePending = ({ value, ...rest }: Pending): Uint8Array =>
-  toJson({ ...rest, value: value && Buffer.from(value).toString('base64') })
+export const encodePending = ({ value, ...rest }: Pending): Uint8Array => toJson({ ...rest, value: value?.toBase64() })
 
 export async function readPending(level: Level): Promise<Map<string, Pending>> {
   const batch = new Map<string, Pending>()

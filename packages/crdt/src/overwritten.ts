@@ -35,8 +35,7 @@ export async function* overwrittenBy(dag: Dag, prefix: string, signal?: AbortSig
   const targets = new Map<string, Target>()
   for (const { id, priority } of nodes.sort((a, b) => b.priority - a.priority)) {
     const targetOf = (key: string): Target => {
-      const target = targets.get(key) ?? { priority, removed: [], elements: [], removedBefore: [] }
-      targets.set(key, target)
+      const target = targets.getOrInsert(key, { priority, removed: [], elements: [], removedBefore: [] })
       return Object.assign(target, { priority })
     }
     const { delta } = decodeNode((await dag.get(id)) ?? NOTHING)

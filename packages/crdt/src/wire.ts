@@ -131,7 +131,7 @@ function decodeEntry(bytes: Uint8Array) {
     if (field === ENTRY.value) entry.value = data
     else if (field === ENTRY.id) entry.id = utf8.decode(data)
     else if (field === ENTRY.note && data.length <= NOTE_BYTES_MAX) entry.note = Buffer.from(data).toString()
-    else if (field === ENTRY.origin && data.length === ID_BYTES) entry.origin = Buffer.from(data).toString('hex')
+    else if (field === ENTRY.origin && data.length === ID_BYTES) entry.origin = data.toHex()
     else if (field === ENTRY.key) {
       if (data.length > KEY_BYTES_MAX) throw new RangeError(`a key has ${data.length} bytes`)
       entry.key = utf8.decode(data)

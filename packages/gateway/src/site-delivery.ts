@@ -17,8 +17,7 @@ import type { Context } from './representations.ts'
 const checkedCodings = new WeakMap<CID, Partial<Record<Coding, boolean>>>()
 
 async function isStoredAs(coding: Coding, cid: CID, file: Content): Promise<boolean> {
-  const known = checkedCodings.get(cid) ?? {}
-  checkedCodings.set(cid, known)
+  const known = checkedCodings.getOrInsert(cid, {})
   known[coding] ??= isEncoded(coding, await bytesOf(file, ENCODED_HEAD_BYTES))
   return known[coding]
 }

@@ -74,8 +74,7 @@ export class BandwidthCounter {
   }
 
   counterOf(protocol: string): ByteCounter {
-    const counters = this.#protocols.get(protocol) ?? { in: newCounter(0), out: newCounter(0) }
-    this.#protocols.set(protocol, counters)
+    const counters = this.#protocols.getOrInsertComputed(protocol, () => ({ in: newCounter(0), out: newCounter(0) }))
     return {
       received: (bytes) => count(counters.in, bytes, this.#monotonic()),
       sent: (bytes) => count(counters.out, bytes, this.#monotonic()),

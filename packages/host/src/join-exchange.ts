@@ -47,9 +47,7 @@ export interface JoinListener {
 
 /** Returns the invitation ID if `nonce` is the greeting of a join exchange. */
 export const invitationIn = (nonce: Uint8Array): string | undefined =>
-  GREETING.equals(nonce.subarray(0, GREETING.length))
-    ? Buffer.from(nonce.subarray(GREETING.length)).toString('hex')
-    : undefined
+  GREETING.equals(nonce.subarray(0, GREETING.length)) ? nonce.subarray(GREETING.length).toHex() : undefined
 
 /** Returns a function that serves a connection whose greeting has been read, and then closes it. */
 export function joinServer(listener: JoinListener, encrypter: ConnectionEncrypter) {

@@ -23,13 +23,7 @@ const OPTIONS = { authTagLength: TAG_BYTES }
  * which takes 18 µs.
  */
 const keys = new WeakMap<Uint8Array, KeyObject>()
-const keyOf = (bytes: Uint8Array): KeyObject => {
-  const known = keys.get(bytes)
-  if (known !== undefined) return known
-  const key = createSecretKey(bytes)
-  keys.set(bytes, key)
-  return key
-}
+const keyOf = (bytes: Uint8Array): KeyObject => keys.getOrInsertComputed(bytes, createSecretKey)
 
 const partsOf = (bytes: Bytes): Iterable<Uint8Array> => (bytes instanceof Uint8Array ? [bytes] : bytes)
 

@@ -17,7 +17,7 @@ export const parseSecret = (written: string): Uint8Array<ArrayBuffer> | undefine
   if (text.length !== SECRET_BYTES * 2) {
     throw new Error(`input secret is ${text.length / 2} bytes, cluster secret should be ${SECRET_BYTES}`)
   }
-  return Uint8Array.from(Buffer.from(text, 'hex'))
+  return Uint8Array.fromHex(text)
 }
 
 /** The schema of the cluster secret: 64 hexadecimal digits, or an empty string for an open network. */
@@ -29,5 +29,5 @@ export const clusterSecret = z.codec(z.string(), z.union([z.instanceof(Uint8Arra
       return refuseValue(ctx, errorText(err))
     }
   },
-  encode: (bytes) => (bytes === undefined ? '' : Buffer.from(bytes).toString('hex')),
+  encode: (bytes) => bytes?.toHex() ?? '',
 })

@@ -12,7 +12,7 @@ type Estimation = AddOptions['hamtSizeEstimation']
 /** The node of a file, as `SIZE CID`. All of them stay in memory, where a string takes far less room. */
 type Packed = string
 
-const pack = ({ cid, size }: Node): Packed => [size, Buffer.from(cid).toString('base64')].join(' ')
+const pack = ({ cid, size }: Node): Packed => [size, cid.toBase64()].join(' ')
 
 function unpack(packed: Packed): Node {
   const [size = '', cid = ''] = packed.split(' ')

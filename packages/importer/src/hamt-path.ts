@@ -28,8 +28,7 @@ function fieldsOf(message: Field | undefined): ReadonlyMap<number, readonly Fiel
   const input = reader(message instanceof Uint8Array ? message : new Uint8Array())
   while (input.pos < input.len) {
     const tag = input.uint32()
-    const values = fields.get(tag) ?? []
-    fields.set(tag, values)
+    const values = fields.getOrInsert(tag, [])
     if ((tag & 7) === 0) values.push(input.uint64())
     else if ((tag & 7) === 2) values.push(input.bytes())
     else input.skipType(tag & 7)

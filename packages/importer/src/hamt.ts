@@ -42,9 +42,7 @@ async function shard(make: NodeMaker, entries: readonly Hashed[], level: number,
     const byte = entry.hash[level]
     if (byte === undefined)
       throw new ClusterError('BAD_REQUEST', { why: `${entry.name} has the same hash as another name in its directory` })
-    const slot = slots.get(byte) ?? []
-    slot.push(entry)
-    slots.set(byte, slot)
+    slots.getOrInsert(byte, []).push(entry)
   }
   const links: NamedLink[] = []
   for (const index of [...slots.keys()].sort((a, b) => a - b)) {

@@ -194,11 +194,9 @@ export class PeerConnections implements Startable {
     // Do not dial if the caller has already aborted. Nobody would await that dial, so its failure would crash the
     // process with an unhandled rejection.
     options.signal?.throwIfAborted()
-    let dialing = this.#dialing.get(peer)
-    if (dialing === undefined) {
-      dialing = this.#dial(peer).finally(() => this.#dialing.delete(peer))
-      this.#dialing.set(peer, dialing)
-    }
+    const dialing = this.#dialing.getOrInsertComputed(peer, () =>
+      this.#dial(peer).finally(() => this.#dialing.delete(peer)),
+    )
     return unlessAborted(dialing, options.signal)
   }
 

@@ -66,7 +66,7 @@ export class StoreWriter {
 
   /** Starts to index changes. Write all earlier changes before the first `indexMore`. */
   startIndex(): void {
-    this.#indexed ??= Buffer.from(META_KEY).toString('hex')
+    this.#indexed ??= META_KEY.toHex()
   }
 
   /**
@@ -81,7 +81,7 @@ export class StoreWriter {
       const batch = new LevelBatch(this.#level)
       for (const record of records) for (const key of indexKeysOf(keyOfRecord(record), record)) batch.put(key, EMPTY)
       const last = records.at(-1)
-      const indexed = last === undefined ? true : Buffer.from(keyOfRecord(last)).toString('hex')
+      const indexed = last === undefined ? true : keyOfRecord(last).toHex()
       await writeWith(batch, { ...meta, indexed })
       this.#indexed = indexed
     })

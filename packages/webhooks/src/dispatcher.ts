@@ -76,7 +76,7 @@ export class Dispatcher {
       table: firing,
       delayMs: () => this.#delayMs,
       startsOf: (key, options) => this.#peers.startsOf(key, options),
-      isKnown: (id) => [...this.#targets.values()].some(({ alerts }) => alerts.queue.stateOf(id) !== 'unknown'),
+      isKnown: (id) => this.#targets.values().some(({ alerts }) => alerts.queue.stateOf(id) !== 'unknown'),
       send: (event, more) => {
         for (const { alerts } of this.#targets.values()) alerts.send(event, more)
       },
@@ -120,8 +120,7 @@ export class Dispatcher {
   async #open(key: string, endpoint: Endpoint): Promise<Target> {
     const deps = this.#deps
     const { store, clock } = deps
-    const since = this.#stored.get(key) ?? clock.now()
-    this.#stored.set(key, since)
+    const since = this.#stored.getOrInsert(key, clock.now())
     this.#table.write(key, since)
     const current = { endpoint }
     // Everything after the host may be a secret.

@@ -37,8 +37,7 @@ export async function post(
     'webhook-timestamp': timestamp,
     'webhook-signature': `v1,${createHmac('sha256', key).update(`${id}.${timestamp}.${body}`).digest('base64')}`,
   }
-  const client = clients.get(endpoint) ?? new HttpClient(target.origin, { pool: POOL })
-  clients.set(endpoint, client)
+  const client = clients.getOrInsertComputed(endpoint, () => new HttpClient(target.origin, { pool: POOL }))
   let isSent = false
   const send = ({ signal }: { signal: AbortSignal }) =>
     new Promise<IncomingMessage>((resolve, reject) => {

@@ -107,8 +107,6 @@ export class Search {
     if (!entry.isFolder && mayBeSideFile(posix.basename(path), entry.mode, entry.mtime !== undefined)) return undefined
     if (!this.#query.matches(entry.isFolder ? `${path}/` : path)) return undefined
     const key = `${entry.isFolder ? '' : entry.cid}/${path}`
-    const match = this.#known.get(key) ?? same ?? { path, entry, versions: [] }
-    this.#known.set(key, match)
-    return match
+    return this.#known.getOrInsert(key, same ?? { path, entry, versions: [] })
   }
 }

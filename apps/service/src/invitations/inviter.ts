@@ -148,7 +148,7 @@ export class Inviter implements LocalInvitations, JoinListener {
       await store.redeem(request.token, joiner)
       await peer.admit(joiner)
       logger.info('invitation used: sending the cluster secret to a new peer', fields)
-      return { offer: { ...offer, secret: Buffer.from(this.#secret()).toString('hex') } }
+      return { offer: { ...offer, secret: this.#secret().toHex() } }
     } catch (err) {
       logger.warn('cannot accept a join token', { ...fields, why: errorText(err) })
       return isClusterError(err, 'TOKEN_REFUSED') ? { refused: err.data } : { failed: errorText(err) }

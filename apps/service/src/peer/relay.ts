@@ -21,10 +21,7 @@ export function relayOptionsOf(
   const isJoining = () => consensus.crdt === undefined && running()?.session.status().role === 'outsider'
 
   const decoded = new WeakMap<Metric, PeerId | undefined>()
-  const nodeIn = (ping: Metric) => {
-    if (!decoded.has(ping)) decoded.set(ping, decodePing(ping.value).ipfsId)
-    return decoded.get(ping)
-  }
+  const nodeIn = (ping: Metric) => decoded.getOrInsertComputed(ping, ({ value }) => decodePing(value).ipfsId)
   const ofOwner = (test: (peer: PeerId) => boolean) => (node: PeerId) =>
     (running()?.cluster.metrics('ping') ?? []).some((ping) => nodeIn(ping) === node && test(ping.peer))
   return {

@@ -13,8 +13,7 @@ const firstSeen = new WeakMap<AccountDeps['store'], ReturnType<typeof lru<number
  * then counts from the first call.
  */
 export function ageOf({ store, clock, steadyClock }: AccountDeps, { account, createdAt }: StoredRequest): number {
-  const seen = firstSeen.get(store) ?? lru<number>(REMEMBERED_MAX)
-  firstSeen.set(store, seen)
+  const seen = firstSeen.getOrInsertComputed(store, () => lru<number>(REMEMBERED_MAX))
   const key = `${account} ${createdAt}`
   const age = steadyClock.now() - createdAt
   if (age < 0 && !seen.has(key)) seen.set(key, clock.monotonic())

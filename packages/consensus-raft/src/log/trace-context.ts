@@ -43,7 +43,7 @@ export function traceOf(command: Uint8Array): string | undefined {
     const { span } = traced.decode(command)
     if (span?.traceId.length !== 16 || span.spanId.length !== 8) return undefined
     const flags = (span.options & 0xff).toString(16).padStart(2, '0')
-    return `00-${Buffer.from(span.traceId).toString('hex')}-${Buffer.from(span.spanId).toString('hex')}-${flags}`
+    return `00-${span.traceId.toHex()}-${span.spanId.toHex()}-${flags}`
   } catch {
     return undefined
   }

@@ -186,8 +186,7 @@ const FOREIGN: Verdict = { type: 'foreign' }
 const isMajority = (peers: readonly PeerId[], counts: (peer: PeerId) => boolean): boolean =>
   peers.filter(counts).length > peers.length / 2
 
-const isListed = ({ self, answers }: Facts): boolean =>
-  [...answers.values()].some(({ peerset }) => peerset?.includes(self))
+const isListed = ({ self, answers }: Facts): boolean => answers.values().some(({ peerset }) => peerset?.includes(self))
 
 const statusesIn = (answers: Answers): readonly [PeerId, PeerLogStatus][] =>
   [...answers].flatMap(([peer, { status }]) => (status === undefined ? [] : [[peer, status]]))

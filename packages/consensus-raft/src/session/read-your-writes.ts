@@ -37,8 +37,7 @@ export class ReadYourWrites {
       isApplied = true
       applied.resolve()
     }
-    const waiting = this.#waiting.get(key) ?? new Set()
-    this.#waiting.set(key, waiting.add(resolve))
+    const waiting = this.#waiting.getOrInsert(key, new Set()).add(resolve)
     try {
       const result = await write()
       if (isApplied) return result

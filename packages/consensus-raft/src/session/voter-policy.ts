@@ -154,14 +154,13 @@ export class VoterPolicy {
   }
 
   #contact({ id, isResponsive }: MemberHealth, message: string): void {
-    const contact = this.#contacts.get(id) ?? {
+    const contact = this.#contacts.getOrInsert(id, {
       profile: undefined,
       answered: undefined,
       askAt: 0,
       isAsking: false,
       failures: 0,
-    }
-    this.#contacts.set(id, contact)
+    })
     if (!isResponsive) Object.assign(contact, { answered: undefined, askAt: 0, failures: 0 })
     const hasNews = contact.answered !== message && contact.failures === 0 && contact.profile?.votes !== 'always'
     if (isResponsive && !contact.isAsking && (hasNews || this.#deps.clock.monotonic() >= contact.askAt))

@@ -117,14 +117,12 @@ export class DepartureReads {
   #progressOf(options: RoundOptions): Progress {
     const now = this.#clock.monotonic()
     for (const [key, { expiresAt }] of this.#departures) if (expiresAt <= now) this.#departures.delete(key)
-    const progress = this.#departures.get(keyOf(options)) ?? {
+    return this.#departures.getOrInsert(keyOf(options), {
       done: new Map(),
       expiresAt: 0,
       isUnfinished: false,
       left: 0,
-    }
-    this.#departures.set(keyOf(options), progress)
-    return progress
+    })
   }
 }
 

@@ -187,9 +187,7 @@ export class Holdings {
   absenceOf(peer: PeerId): number | undefined {
     if (this.#everMembers.has(peer)) return undefined
     const now = this.#deps.clock.monotonic()
-    const since = this.#awaitedSince.get(peer) ?? now
-    this.#awaitedSince.set(peer, since)
-    return now - since
+    return now - this.#awaitedSince.getOrInsert(peer, now)
   }
 
   /** For how many milliseconds this peer has been watching the others. */

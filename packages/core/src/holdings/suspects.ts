@@ -111,7 +111,7 @@ export class Suspects {
   #mayHaveMore(now: HealthyPeers, before: HealthyPeers): boolean {
     if (now.domains.key !== before.domains.key || (before.doAllConfirm && !now.doAllConfirm)) return true
     if (before.domains.poolSize < Math.min(now.domains.poolSize, this.#highestMax)) return true
-    return [...before.peers].some((peer) => !now.peers.has(peer))
+    return !before.peers.isSubsetOf(now.peers)
   }
 
   #add(cids: Set<CidText>, cid: CidText): void {

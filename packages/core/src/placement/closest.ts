@@ -21,12 +21,7 @@ export class Closest {
   }
 
   #hashOf(peer: PeerId): Uint8Array {
-    let known = this.#hashes.get(peer)
-    if (known === undefined) {
-      known = peerHash(peer)
-      this.#hashes.set(peer, known)
-    }
-    return known
+    return this.#hashes.getOrInsertComputed(peer, peerHash)
   }
 }
 

@@ -184,11 +184,8 @@ export class LiveDenylist implements Denylist {
     if (this.#isStale || this.#listing !== undefined || this.#stopping.signal.aborted) return
     const wanted = new Map(currentLists(this.#versions.values()).map(({ key, cid }) => [key, cid]))
     const loaders = new Map(this.#loaders)
-    for (const [name, cid] of wanted) {
-      const loader = loaders.get(name) ?? new ListLoader(this.#deps, name)
-      loaders.set(name, loader)
-      loader.load(cid)
-    }
+    for (const [name, cid] of wanted)
+      loaders.getOrInsertComputed(name, () => new ListLoader(this.#deps, name)).load(cid)
     for (const [name, loader] of loaders) {
       if (wanted.has(name)) continue
       // Without a leader, the removal of a version can arrive before the version that replaces it.

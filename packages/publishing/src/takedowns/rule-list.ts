@@ -40,9 +40,7 @@ export class RuleList {
     if (isPrefix) this.#prefixLengths.add(rest.length)
     ;(isPrefix ? this.#prefixes : this.#exact).set(`${root.id}/${rest}`, verdict)
     if (isAllowed || rest === '') return
-    const examples = this.#examples.get(root.id) ?? []
-    this.#examples.set(root.id, examples)
-    examples.push(isPrefix ? rest + ANY_NAME : rest)
+    this.#examples.getOrInsert(root.id, []).push(isPrefix ? rest + ANY_NAME : rest)
   }
 
   verdictOn(path: ContentPath): Verdict {

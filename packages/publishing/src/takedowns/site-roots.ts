@@ -71,8 +71,7 @@ export class SiteRoots {
   #readVersions(): Map<string, Root[]> {
     const roots = new Map<string, Root[]>()
     for (const site of new Map(this.#followed.values().map((one) => [one.name, one])).values())
-      for (const { id } of this.#deps.versionsOf(site).map(cidRoot))
-        roots.set(id, [...(roots.get(id) ?? []), siteRoot(site)])
+      for (const { id } of this.#deps.versionsOf(site).map(cidRoot)) roots.getOrInsert(id, []).push(siteRoot(site))
     return roots
   }
 }

@@ -31,8 +31,7 @@ async function snapshotOf(storage: RaftStorage, meta: SnapshotMeta, ...chunks: s
 async function newestText(storage: RaftStorage): Promise<string | undefined> {
   const source = await storage.newestSnapshot()
   if (!source) return undefined
-  const chunks: Uint8Array[] = []
-  for await (const chunk of source.read()) chunks.push(chunk)
+  const chunks = await Array.fromAsync(source.read())
   await source.close()
   const data = Buffer.concat(chunks)
   expect(source.size).toBe(data.length)
@@ -255,8 +254,7 @@ function snapshotTests(storage: () => RaftStorage, restart: Restart): void {
     await snapshotOf(storage(), snapshotMeta(1, 1), 'one')
     const source = await storage().newestSnapshot()
     for (let index = 2; index < 8; index++) await snapshotOf(storage(), snapshotMeta(index, 1), `at ${index}`)
-    const chunks: Uint8Array[] = []
-    for await (const chunk of source?.read() ?? []) chunks.push(chunk)
+    const chunks = await Array.fromAsync(source?.read() ?? [])
     await source?.close()
     expect(Buffer.concat(chunks).toString()).toBe('one')
   })

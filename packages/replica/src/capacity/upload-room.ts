@@ -117,8 +117,7 @@ export class UploadRoom {
   }
 
   #usageOf(upload: string): Usage {
-    const usage = this.#usages.get(upload) ?? { bytes: 0 }
-    this.#usages.set(upload, usage)
+    const usage = this.#usages.getOrInsert(upload, { bytes: 0 })
     usage.idle?.cancel()
     usage.idle = this.#deps.clock.schedule(IDLE_MS, () => this.end({ upload, ...usage }))
     return usage

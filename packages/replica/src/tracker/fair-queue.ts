@@ -84,8 +84,7 @@ export class FairQueue {
   /** Returns whether the operation was packed into a backlog, whose records can store only a new one (`mayPack`). */
   push(operation: Operation, level: Level, mayPack: boolean): boolean {
     const { account } = operation.target
-    const share = this.#shares.get(account) ?? newShare()
-    this.#shares.set(account, share)
+    const share = this.#shares.getOrInsertComputed(account, newShare)
     this.#sizes[level]++
     this.#size++
     const { front } = share.lanes[level]

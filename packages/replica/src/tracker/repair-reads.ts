@@ -32,8 +32,7 @@ export class RepairReads {
 
   /** Makes one attempt to repair a pin. `repaired` is set in the result. */
   async run(cid: CidText, read: (pass: ReadPass) => Promise<ReadBack>): Promise<ReadBack & { repaired: number }> {
-    const damagedAfter = this.#damagedAfter.get(cid) ?? this.#passes
-    this.#damagedAfter.set(cid, damagedAfter)
+    const damagedAfter = this.#damagedAfter.getOrInsert(cid, this.#passes)
     for (let repaired = 0; ;) {
       const pass = this.#pass()
       const isRecent = this.#passes > damagedAfter

@@ -117,7 +117,7 @@ export function nameOf(written: string, value: string, names: Names): string | u
   else if (meansDryRun(letters)) throw badRequest(`unknown parameter ${written}: did you mean ${DRY_RUN.name}?`)
   if (takesPinOptions && /^meta(data)?($|\[)/.test(letters))
     throw badRequest(`parameter ${written}: pass metadata as meta-KEY=VALUE`)
-  const like = [...names.keys()].find((known) => isLike(known, letters))
+  const like = names.keys().find((known) => isLike(known, letters))
   const stem = STEMS.find(([prefix, , requires]) => names.has(requires) && prefix.test(letters))?.[1]
   const meant = like === undefined ? stem : names.get(like)
   if (meant !== undefined) throw badRequest(`unknown parameter ${written}: did you mean ${meant}?`)
@@ -135,7 +135,7 @@ export function withCanonicalNames(query: Query, names: Names): Query {
   if (query.size === 0) return query
   const twice = repeatedNames(query).find((name) => name.startsWith('meta-') || nameOf(name, '', names))
   if (twice !== undefined) throw givenTwice(twice)
-  if ([...query.keys()].every((name) => isCanonical(name, names))) return query
+  if (query.keys().every((name) => isCanonical(name, names))) return query
   const canonical = copyOf(query)
   for (const [written, value] of query) {
     if (isCanonical(written, names)) continue

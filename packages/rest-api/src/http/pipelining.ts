@@ -15,14 +15,7 @@ const WAITING_MAX = 1_000
 export function oneAtATime(handle: TrackedListener, isSelfLimited = false): TrackedListener {
   /** The unfinished requests of each connection. The first is in progress. */
   const queues = new WeakMap<Socket, (() => void)[]>()
-  const queueOf = (socket: Socket): (() => void)[] => {
-    let queue = queues.get(socket)
-    if (queue === undefined) {
-      queue = []
-      queues.set(socket, queue)
-    }
-    return queue
-  }
+  const queueOf = (socket: Socket): (() => void)[] => queues.getOrInsert(socket, [])
   return (req, res) => {
     const { socket } = req
     // The connection is closed when its queue overflows, but Node may already have parsed further requests. Drop them.

@@ -11,11 +11,8 @@ const EMPTY: Query = new Map()
  */
 const anomalies = new WeakMap<Query, Record<'repeated' | 'bare' | 'dropped', Set<string>>>()
 
-const anomaliesOf = (query: Query) => {
-  const known = anomalies.get(query) ?? { repeated: new Set(), bare: new Set(), dropped: new Set() }
-  anomalies.set(query, known)
-  return known
-}
+const anomaliesOf = (query: Query) =>
+  anomalies.getOrInsertComputed(query, () => ({ repeated: new Set(), bare: new Set(), dropped: new Set() }))
 
 /** The parameter names that were given more than once with different values. The query keeps only the first value. */
 export const repeatedNames = (query: Query): readonly string[] => [...(anomalies.get(query)?.repeated ?? [])]

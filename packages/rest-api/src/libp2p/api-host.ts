@@ -18,7 +18,7 @@ export interface ApiHostOptions {
 }
 
 const swarmKey = (secret: Uint8Array): Uint8Array =>
-  new TextEncoder().encode(`/key/swarm/psk/1.0.0/\n/base16/\n${Buffer.from(secret).toString('hex')}`)
+  new TextEncoder().encode(`/key/swarm/psk/1.0.0/\n/base16/\n${secret.toHex()}`)
 
 /** Starts a libp2p host that only carries HTTP. With a secret, it joins that private network. */
 export const createApiHost = ({

@@ -32,7 +32,7 @@ export const id: Command = async (exchange, { api, limit }) => {
   const output = {
     ID: shown,
     // An RSA key is too long to be part of its ID.
-    PublicKey: digest.code === identity.code ? Buffer.from(digest.digest).toString('base64') : '',
+    PublicKey: digest.code === identity.code ? digest.digest.toBase64() : '',
     Addresses: ipfs.addresses,
     AgentVersion: `ipfs-cluster/${api.version()}`,
     Protocols: [],

@@ -16,10 +16,8 @@ export const pipedArguments = async ({ req, res }: Exchange, clock: Clock): Prom
   if (!request.hasBody || !req.headers['content-type']?.startsWith('multipart/')) return []
   const body = await request.body(BODY_LIMIT)
   for await (const part of parseMultipart(singleChunk(body), boundaryOf(request.header('content-type')))) {
-    const chunks: Uint8Array[] = []
-    for await (const chunk of part.body) chunks.push(chunk)
-    const lines = Buffer.concat(chunks).toString().split(/\r?\n/)
-    return lines.filter((line) => line !== '')
+    const text = Buffer.concat(await Array.fromAsync(part.body)).toString()
+    return text.split(/\r?\n/).filter((line) => line !== '')
   }
   return []
 }

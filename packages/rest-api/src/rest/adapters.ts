@@ -74,7 +74,7 @@ function cidsOf(query: Query): readonly string[] | undefined {
   const text = query.get('cids')
   if (text === '' && !query.has('filter')) throw badRequest('parameter cids is empty: give it a value, or omit it')
   if (!text) return undefined
-  const other = [...query.keys()].find((name) => !BESIDE_CIDS.includes(name))
+  const other = query.keys().find((name) => !BESIDE_CIDS.includes(name))
   if (other !== undefined) throw badRequest(`parameter ${other} cannot be combined with cids`)
   return text.split(',').map((cid) => cidIn(cid))
 }

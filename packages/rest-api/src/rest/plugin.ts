@@ -38,9 +38,7 @@ export const restApi: FastifyPluginAsync<ApiOptions> = async (app, options) => {
   const ofViews = new WeakMap<AccountView, AllAdapters>()
   const adaptersOf = (view: AccountView | undefined): AllAdapters => {
     if (view === undefined) return ofCluster
-    const adapters = ofViews.get(view) ?? create(view)
-    ofViews.set(view, adapters)
-    return adapters
+    return ofViews.getOrInsertComputed(view, create)
   }
   addRoutes(app, { adaptersOf, cluster, clock, logger, ended: ending.signal })
 }

@@ -14,9 +14,7 @@ const contexts = new WeakMap<readonly string[], SecureContext>()
 /** Shared by all connections, because parsing the authorities takes longer than a handshake. */
 export function trustingContext(): SecureContext {
   const known = loadTls().getCACertificates('default')
-  const context = contexts.get(known) ?? loadTls().createSecureContext({ ca: trustedAuthorities() })
-  contexts.set(known, context)
-  return context
+  return contexts.getOrInsertComputed(known, () => loadTls().createSecureContext({ ca: trustedAuthorities() }))
 }
 
 let isTrusting = false

@@ -85,8 +85,7 @@ function add({ accounts, tokens, shares, records, versions }: Digest, line: Line
   else shares.set(shareKeyOf(claim), claim)
   if ('pin' in line && isRecord(line.pin)) records.set(claim.cid, line.pin)
   if (!('request' in line) || line.request.keep === undefined || line.error !== undefined) return
-  const name = nameKeyOf(line.request)
-  versions.set(name, [...(versions.get(name) ?? []), line.request])
+  versions.getOrInsert(nameKeyOf(line.request), []).push(line.request)
 }
 
 /** With `overlap`, the lines are those of a copy, and are added to it. Otherwise they are those of the file. */

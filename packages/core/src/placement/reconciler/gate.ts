@@ -82,7 +82,7 @@ export class CopyGate {
   /** Whether another pass is due soon, to start or to complete a move. */
   get isBusy(): boolean {
     const isWaiting = this.hasDeferred && this.#heldBy !== 'pause'
-    return isWaiting || [...this.#windows.values()].some(({ bytes }) => bytes > 0)
+    return isWaiting || this.#windows.values().some(({ bytes }) => bytes > 0)
   }
 
   /** Counts a pin from the next `refresh` on, if it is being moved. New pins take no place in a window. */
@@ -196,8 +196,6 @@ export class CopyGate {
   }
 
   #windowOf(peer: PeerId): Window {
-    const window = this.#windows.get(peer) ?? { scale: 1, bytes: 0, repairBytes: 0, isFull: false }
-    this.#windows.set(peer, window)
-    return window
+    return this.#windows.getOrInsert(peer, { scale: 1, bytes: 0, repairBytes: 0, isFull: false })
   }
 }

@@ -69,7 +69,7 @@ export function plan(observed: ObservedPin, desired: Desired): Plan {
   const improves = (peers: readonly PeerId[], peer: PeerId) =>
     domains.spreadOf(domains.trim([...peers, peer], max)) > domains.spreadOf(peers)
   const restores = desired.restores && pin.replicationFactorMax > 0 && confirmedOf(observed) > 0
-  const wantsMore = restores || usable.length < min || [...reasons.values()].some((why) => why && why !== 'failed')
+  const wantsMore = restores || usable.length < min || reasons.values().some((why) => why && why !== 'failed')
   const isSettled = usable.length === max && usable.every((peer) => replicas.get(peer) === 'pinned')
   // A misplaced pin gets one peer more than its maximum. The surplus is then trimmed from the crowded domain.
   const respreads = restores && isSettled && domains.areConcentrated(usable)

@@ -141,11 +141,7 @@ export class Rebalancer {
         this.#gate.refund(copyOf(pin, to))
         return false
       }
-      for (const peer of [from, to]) {
-        const cids = this.#visited.get(peer) ?? new CidSet()
-        this.#visited.set(peer, cids)
-        cids.add(pin.cid)
-      }
+      for (const peer of [from, to]) this.#visited.getOrInsertComputed(peer, () => new CidSet()).add(pin.cid)
       return true
     }
     return (await Promise.all(pins.map(move))).includes(true)

@@ -97,8 +97,7 @@ export class Network {
   }
 
   #findPeer(router: Router, id: PeerId, signal: AbortSignal): Promise<string[]> {
-    const slots = this.#peerLookupSlots.get(router) ?? new Semaphore(MAX_PEER_LOOKUPS)
-    this.#peerLookupSlots.set(router, slots)
+    const slots = this.#peerLookupSlots.getOrInsertComputed(router, () => new Semaphore(MAX_PEER_LOOKUPS))
     return this.#peerLookups.run(`${router.name} ${id}`, signal, async () => {
       await slots.acquire(signal)
       try {

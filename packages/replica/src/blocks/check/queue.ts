@@ -34,10 +34,8 @@ export class CheckQueue {
   enter(options: CheckOptions): Promise<Disposable> {
     const { priority, signal } = options
     signal?.throwIfAborted()
-    const lane: Lane = this.#lanes.get(laneOf(options)) ?? { running: 0, clients: new Map() }
-    const client: Client = lane.clients.get(options.client) ?? { running: 0, waiting: new Set() }
-    this.#lanes.set(laneOf(options), lane)
-    lane.clients.set(options.client, client)
+    const lane = this.#lanes.getOrInsert(laneOf(options), { running: 0, clients: new Map() })
+    const client = lane.clients.getOrInsert(options.client, { running: 0, waiting: new Set() })
     const { promise, resolve, reject } = Promise.withResolvers<Disposable>()
     const advance = () => {
       if (client.running + client.waiting.size === 0) lane.clients.delete(options.client)
