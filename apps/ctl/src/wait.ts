@@ -16,7 +16,7 @@ import { ClientError, EXIT } from './client-error.ts'
 import { escapeForTerminal } from './format/escape.ts'
 
 const POLL_MS = 250
-/** Most waits are short, so a pause is only a share of the time so far. */
+/** Most waits are short, so the pause between two polls is a fraction of the time that has been waited. */
 const POLL_MIN_MS = 15
 const POLL_SHARE = 1 / 8
 /**
@@ -164,7 +164,7 @@ export async function poll<T>(
   }
 }
 
-/** The first line is Go's. */
+/** The first line of the message is the one that Go's ctl prints. */
 const waitError = (target: WaitOptions['target'], cause: string): ClientError =>
   new ClientError(
     'waiting for pin status',

@@ -114,8 +114,8 @@ function asRequest(claim: Claim): RequestClaim {
 }
 
 /**
- * An account sees nothing of a deleted one that had its name. Its versions are yielded newest first, the order in which
- * `withinQuota` lets an undo restore them.
+ * Yields the requests that undo can restore. If an earlier account had the same name, its requests are left out. The
+ * versions of an account are restored newest first, as `withinQuota` needs.
  */
 async function* formerRequests(
   { store }: AccountDeps,
@@ -123,11 +123,11 @@ async function* formerRequests(
   operation: string | undefined,
   options: AbortOptions,
 ): AsyncGenerator<readonly Claim[]> {
-  // All entries of a version need the same place, although its time may differ among them.
-  const places = new Map<string, string>()
+  // One version can have several history entries with different times. They all get the sort key of the first.
+  const sortKeys = new Map<string, string>()
   const orderOf = (request: RequestRecord): string | undefined => {
     if (account === undefined || request.keep === undefined) return undefined
-    return places.getOrInsertComputed(request.id, () => ageKey(request, 'newest'))
+    return sortKeys.getOrInsertComputed(request.id, () => ageKey(request, 'newest'))
   }
   for await (const chunk of scanHistory(store.rows, { account, operation }, options)) {
     const claims = chunk.flatMap(({ owner, former }) => {

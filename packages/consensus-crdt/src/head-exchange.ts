@@ -10,7 +10,10 @@ const POLL_MS = 1_000
 const CALL_TIMEOUT_MS = 5_000
 /** How long a peer that has been synced before waits while no trusted peer is reachable. */
 const ALONE_MS = 30_000
-/** Go's peers can only be overheard. They announce their heads within 2.6 rebroadcast intervals, by default of a minute. */
+/**
+ * Go's peers cannot be asked for their heads, so a peer waits this long for their broadcast. They send one within 2.6
+ * rebroadcast intervals, which are a minute by default.
+ */
 const silenceMs = (rebroadcastIntervalMs: number): number => 3 * Math.max(60_000, rebroadcastIntervalMs)
 
 const HEADS_REQUEST = '{"crdt":"heads"}'

@@ -26,7 +26,7 @@ const decodedType = ({ name }: Content): string =>
   typeOfName(name.replace(/\.(gz|br|zst)$/i, '')) ?? 'application/octet-stream'
 
 export class SiteDelivery {
-  /** By the root of the site. The size is that of the files; their rules take about 30 times as much. */
+  /** Parsed `_headers` files, by the site's root. `maxSize` counts their bytes; the rules take about 30 times as much. */
   readonly #rules = new LRUCache<string, readonly HeaderRule[]>({ maxSize: 8 * HEADERS_BYTES_MAX, max: 10_000 })
   readonly #compressor = new Compressor()
   readonly #decompressor = new Decompressor()

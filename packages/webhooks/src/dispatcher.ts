@@ -44,7 +44,7 @@ interface Target extends Record<Kind, Deliverer> {
   readonly current: { endpoint: Endpoint }
   readonly label: string
   readonly receiver: Receiver
-  /** When this peer got the endpoint. A peer that joins replays earlier pins, which are no news. */
+  /** When this peer got the endpoint. A peer that joins replays earlier pins, and must not send events for them. */
   readonly since: number
 }
 

@@ -2,10 +2,10 @@ import type { StoredRequest } from '@cluster/accounts'
 import { lru } from '@cluster/runtime/lru'
 import type { AccountDeps } from '../deps.ts'
 
-/** A request that is forgotten only waits longer for its timeout. */
+/** If a request drops out of `firstSeen`, its age counts from zero again, which only delays its timeout. */
 const REMEMBERED_MAX = 50_000
 
-/** When each peer first saw the requests from the future, in monotonic milliseconds. */
+/** When each peer first saw the requests whose `createdAt` is in the future, in monotonic milliseconds. */
 const firstSeen = new WeakMap<AccountDeps['store'], ReturnType<typeof lru<number>>>()
 
 /**

@@ -12,7 +12,7 @@ import { setLogAside } from './set-aside.ts'
 
 type Deps = Omit<StartDeps, 'signal'>
 
-/** An unreadable file counts as an operator's log, which is neither given up nor replaced. */
+/** If the origin of the log cannot be read, an operator is assumed: such a log is neither given up nor replaced. */
 export const originOf = ({ folder, logger }: Deps): Promise<Origin | undefined> =>
   folder.origin().catch((err: unknown): Origin => {
     logger.warn(errorText(err))

@@ -71,7 +71,7 @@ const digestOf = (path: ContentPath, { code, digest }: DoubleHash): Uint8Array |
     ? hash('sha256', legacyText(path), 'buffer')
     : multihashOf(Buffer.from(modernText(path)), code, digest.length)?.digest
 
-/** As if the lists were one, in their order. */
+/** Returns the verdict of the lists, as if they were concatenated in their order. */
 function verdictOf(lists: readonly RuleList[], path: ContentPath): Verdict {
   for (let i = lists.length - 1; i >= 0; i--) {
     const verdict = lists[i]?.verdictOn(path) ?? 0

@@ -51,7 +51,7 @@ export class SiteRoots {
       this.#keys.set(cid, record.key)
       this.#byKey.set(record.key, siteRoot(site))
     } else if (site.account === ADMIN_ACCOUNT) {
-      // An account can make any CID a version of its site, and would thereby block the content of others.
+      // Only an administrator's site is followed. An account could add the CID of another as a version, and so block it.
       this.#followed.set(cid, site)
       this.forgetVersions()
     }

@@ -72,8 +72,8 @@ export class UploadRoom {
   }
 
   /**
-   * Runs the `write` of a batch once there is room for it. That names the blocks which it leaves to a later write. Throws
-   * PEER_FULL, upon which the lease must end.
+   * Runs the `write` of a batch once there is room for it. `write` calls `postpone` with the blocks that it leaves to a
+   * later write. Throws PEER_FULL, upon which the lease must end.
    */
   async admit<T>(
     batch: BatchRequest,

@@ -66,7 +66,7 @@ const statusFilter = (query: Query): StatusFilter => {
   return filter
 }
 
-/** Go's client sends all of the first three in every request. */
+/** The parameters that a query with `cids` may have. Go's client sends the first three in every request. */
 const BESIDE_CIDS = ['cids', 'filter', 'local', 'consistent']
 
 /** Returns undefined if the query does not select pins by CID. */

@@ -12,7 +12,7 @@ const WRITES_MAX = 50_000
 export const shareKeyOf = (claim: Pin | RequestRecord): string =>
   'id' in claim ? `${claim.account} ${claim.id}` : claim.cid
 
-/** For a version, or for the metadata of a site. */
+/** The key of a named pin. The argument is one of its versions, or the metadata of a site. */
 export const nameKeyOf = ({ account, name }: { account?: string; name?: string }): string => `${account} ${name}`
 
 export interface Digest {

@@ -41,7 +41,7 @@ export class Network {
     this.#dialer = new Dialer(deps.exchange.libp2p, deps.guard, deps.clock)
   }
 
-  /** Waits for no other node. */
+  /** Resolves without waiting for any other IPFS node. */
   static async start(
     config: EmbeddedConfig,
     exchange: Exchange,
