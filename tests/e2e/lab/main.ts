@@ -50,10 +50,10 @@ async function run(kubo: boolean, chosen: readonly string[]): Promise<ReadonlyMa
   }
   const files = kubo
     ? ['networks.kubo']
-    : ['tests/e2e/test/networks.test', 'tests/e2e/test/hosts', 'tests/e2e/test/nat']
+    : ['tests/e2e/test/networks.e2e', 'tests/e2e/test/hosts', 'tests/e2e/test/nat']
   const vitest = await startVitest('test', files, {
     root: join(import.meta.dirname, '../../..'),
-    project: kubo ? ['interop'] : ['e2e', 'timed'],
+    project: kubo ? ['kubo'] : ['e2e', 'timed'],
     watch: false,
     fileParallelism: false,
     testNamePattern: chosen.map((text) => text.replace(/\W/g, '\\$&')).join('|'),
