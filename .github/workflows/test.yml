@@ -6,13 +6,14 @@ on:
   pull_request:
   schedule:
     - cron: "17 2 * * *"
+    - cron: "17 4 * * 0"
   workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event.schedule || github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -21,13 +22,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Nightly and manual runs have the long tests. Pushes and pull requests have all others.
+        # The long tests run every night, the mutants every Sunday, and both on request. Pushes and pull requests have all others.
         command: >-
-          ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
-          && '["test:long"]'
+          ${{ fromJSON(github.event.schedule == '17 4 * * 0' && '["test:mutants"]'
+          || github.event_name == 'schedule' && '["test:long"]'
+          || github.event_name == 'workflow_dispatch' && '["test:long", "test:mutants"]'
           || '["check", "test", "test:full --shard=1/2", "test:full --shard=2/2"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 120
     container:
       image: node:26-bookworm
       # The tests create network and mount namespaces, and need an init process to reap orphans.

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 export const ROOT = join(import.meta.dirname, '../..')
 
-export const COMMANDS = ['test', 'test:full', 'test:long'] as const
+export const COMMANDS = ['test', 'test:full', 'test:long', 'test:mutants'] as const
 export type Command = (typeof COMMANDS)[number]
 
 /**
@@ -24,13 +24,14 @@ export interface TestFile {
 
 function commandOf(project: Project, path: string): Command {
   if (path.endsWith('.long.test.ts')) return 'test:long'
+  if (path.endsWith('.mutants.test.ts')) return 'test:mutants'
   return project === 'unit' || project === 'smoke' ? 'test' : 'test:full'
 }
 
 /** Returns the glob patterns that select a project's files. */
 export function patternsOf(project: Project): { include: string[]; exclude: string[] } {
   const named = (name: string) => ['{apps,packages,tests}/*/test', 'tools'].map((folder) => `${folder}/**/${name}`)
-  const suffixed = (suffix: string) => named(`*.${suffix}{,.long}.test.ts`)
+  const suffixed = (suffix: string) => named(`*.${suffix}{,.long,.mutants}.test.ts`)
   const exclude = ['**/node_modules/**']
   if (project !== 'unit') return { include: suffixed(project), exclude }
   return { include: named('*.test.ts'), exclude: [...exclude, ...PROJECTS.flatMap(suffixed)] }

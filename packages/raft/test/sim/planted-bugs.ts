@@ -7,6 +7,12 @@ import type { Sabotage } from './sabotage.ts'
 import type { CoreClass } from './sim-node.ts'
 import type { WorldOptions } from './world.ts'
 
+interface Patch {
+  readonly file: string
+  readonly right: string
+  readonly wrong: string
+}
+
 /**
  * A deliberate bug that the simulation must detect. It is planted either in the simulated code around the Raft core
  * (`sabotage`), or in a patched copy of the core's source.
@@ -15,7 +21,7 @@ export type PlantedBug = {
   readonly name: string
   /** The first seed whose simulation exposed the bug, as of the last search through all seeds. */
   readonly seed: number
-} & ({ readonly sabotage: Sabotage } | { readonly file: string; readonly right: string; readonly wrong: string })
+} & ({ readonly sabotage: Sabotage } | Patch)
 
 export const plantedBugs: readonly PlantedBug[] = [
   { name: 'the vote is not persisted', seed: 78, sabotage: { forgetVotes: true } },
@@ -224,6 +230,13 @@ export const plantedBugs: readonly PlantedBug[] = [
 
 const coreFolder = fileURLToPath(new URL('../../src/core', import.meta.url))
 
+/** Returns the source of a file of the core with the bug planted. Throws unless the bug applies in exactly one place. */
+export function patchedSource({ file, right, wrong }: Patch): string {
+  const parts = readFileSync(join(coreFolder, file), 'utf8').split(right)
+  if (parts.length !== 2) throw new Error(`${file} has "${right}" ${parts.length - 1} times: update planted-bugs.ts`)
+  return parts.join(wrong)
+}
+
 /** Loads the core with the bug planted, from a temporary copy of its source. */
 export async function coreWith(
   bug: PlantedBug,
@@ -232,12 +245,7 @@ export async function coreWith(
   const folder = mkdtempSync(join(tmpdir(), 'raft-planted-'))
   try {
     cpSync(coreFolder, folder, { recursive: true })
-    const path = join(folder, bug.file)
-    const source = readFileSync(path, 'utf8')
-    const parts = source.split(bug.right)
-    if (parts.length !== 2)
-      throw new Error(`${bug.file} has "${bug.right}" ${parts.length - 1} times: update planted-bugs.ts`)
-    writeFileSync(path, parts.join(bug.wrong))
+    writeFileSync(join(folder, bug.file), patchedSource(bug))
     writeFileSync(join(folder, 'package.json'), '{"type":"module"}')
     const loaded: { RaftCore: CoreClass } = await import(pathToFileURL(join(folder, 'raft-core.ts')).href)
     const voters: { nextVoterChange: ChooseVoters } = await import(pathToFileURL(join(folder, 'voters.ts')).href)
