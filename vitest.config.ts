@@ -12,8 +12,9 @@ createRequire(import.meta.url)('./tools/test/offline.cjs')
 /** This export condition resolves workspace packages to their sources, so that tests never use a stale build. */
 const conditions = ['@cluster/source']
 
+const { TEST_EXTRA_WORKERS = '0' } = process.env
 /** The pool of all projects but `unit` and `timed`. It has more workers than CPUs, since real processes often wait. */
-const maxWorkers = availableParallelism() + 1
+const maxWorkers = availableParallelism() + 1 + Number(TEST_EXTRA_WORKERS)
 
 /** Node caches compiled modules here, for the workers and for the programs that tests run from their sources. */
 process.env.NODE_COMPILE_CACHE ??= join(import.meta.dirname, 'node_modules/.cache/node')

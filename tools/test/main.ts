@@ -1,5 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
+import { cpus } from 'node:os'
 import { join } from 'node:path'
 import { goPeerProgram, kuboProgram } from '@cluster/testkit/go-programs'
 import { COMMANDS, isSeeded, listFiles, ROOT, shardOf, type TestFile } from './commands.ts'
@@ -8,9 +9,6 @@ import { seedOf } from './seed.ts'
 import { Summary } from './summary.ts'
 
 /** The test commands: docs/internals/testing.md#the-commands. A stage runs even if an earlier one failed. */
-
-/** How many new seeds `pnpm test:long` gives each simulation. Twenty cover each kind of cluster run twice. */
-const FRESH_SEEDS = { sim: 1_500, 'sim:cluster': 20 }
 
 const [, , name, option = '--shard=1/1', ...extra] = process.argv
 const command = COMMANDS.find((known) => known === name)
@@ -22,14 +20,17 @@ if (command === undefined || shard < 1 || shard > shards || extra.length > 0) {
 
 const summary = new Summary({ isCi: Boolean(process.env.CI) })
 
+/** Returns the milliseconds that the machine's CPUs have been idle since its start, on average. */
+const idleMs = (): number => cpus().reduce((sum, { times }, _, all) => sum + times.idle / all.length, 0)
+
 async function stage(title: string, work: () => Promise<boolean>): Promise<void> {
   console.log(`\n=== ${title}`)
-  const started = performance.now()
+  const [started, idleBefore] = [performance.now(), idleMs()]
   const isOk = await work().catch((err) => {
     summary.addError(title, Object(err))
     return false
   })
-  summary.addStage(title, performance.now() - started, isOk)
+  summary.addStage({ name: title, ms: performance.now() - started, idleMs: idleMs() - idleBefore, isOk })
   console.log(`=== ${title}: ${isOk ? 'ok' : 'failed'}`)
 }
 
@@ -56,26 +57,22 @@ await stage('build', () => pnpm('build'))
 if (command !== 'test' && hasGo) await stage('Kubo and gopeer', buildGoPrograms)
 
 const all = listFiles()
-const own = all.filter((file) => file.command === command)
+const isLong = command === 'test:long'
+const own = all.filter((file) => file.command === command || (isLong && isSeeded(file)))
+const seed = isLong ? seedOf({ TEST_SEED: 'random', ...process.env }) : undefined
+if (seed !== undefined) process.env.TEST_SEED = String(seed)
+// The month occupies a worker for much of the run, and mostly waits.
+if (isLong || command === 'test:mutants') process.env.TEST_EXTRA_WORKERS ??= '1'
+
 const groups = Object.groupBy(shardOf(own, shard, shards), ({ project }) => {
   if ((project === 'kubo' || project === 'interop') && !hasGo) return 'skipped'
   return project === 'smoke' || project === 'timed' ? project : 'pooled'
 })
-await test('tests', groups.pooled ?? [])
+// The summary repeats the title, and with it the seed that replays a failure.
+await test(seed === undefined ? 'tests' : `tests with TEST_SEED=${seed}`, groups.pooled ?? [])
 await test("the README's cluster", groups.smoke ?? [])
 await test('timed tests', groups.timed ?? [])
 await test('real Kubo and Go peers', groups.skipped ?? [], 'needs Go')
-
-if (command === 'test:long' && shard === 1) {
-  const seed = seedOf({ TEST_SEED: 'random', ...process.env })
-  process.env.TEST_SEED = String(seed)
-  // Each title is the command that replays the stage, so that the summary repeats it.
-  await test(`TEST_SEED=${seed} pnpm exec vitest run FILE`, all.filter(isSeeded))
-  for (const [script, count] of Object.entries(FRESH_SEEDS)) {
-    const args = [script, '--from', String(seed), '--seeds', String(count)]
-    await stage(`pnpm ${args.join(' ')}`, () => pnpm(...args))
-  }
-}
 
 console.log()
 for (const other of COMMANDS.filter((each) => each !== command))

@@ -24,7 +24,8 @@ async function summaryOf(source: string, { skipReason, isCi = false, file = 'a.t
     import { Summary } from ${literal('summary.ts')}
     const summary = new Summary({ isCi: ${isCi} })
     const options = { globals: true, reporters: [{}] }
-    summary.addStage('a', 0, await runTests(['${file}'], options, summary, ${JSON.stringify(skipReason)}))
+    const isOk = await runTests(['${file}'], options, summary, ${JSON.stringify(skipReason)})
+    summary.addStage({ name: 'a', ms: 0, idleMs: 0, isOk })
     console.log(summary.toString())
     process.exitCode = summary.isOk ? 0 : 1`
   await writeFile(join(root, 'main.mjs'), program)

@@ -10,14 +10,22 @@ declare module 'vitest' {
 
 /** Number of lines of each error to repeat. */
 const ERROR_LINES = 12
-const SLOWEST_FILES = 15
+const SLOWEST_FILES = 25
 
 interface Timing {
   readonly name: string
   readonly ms: number
 }
 
+interface Stage extends Timing {
+  /** How long the average CPU was idle. */
+  readonly idleMs: number
+  readonly isOk: boolean
+}
+
 const timingLine = ({ name, ms }: Timing): string => `${(ms / 1_000).toFixed(0).padStart(6)} s  ${name}`
+const stageLine = (stage: Stage): string =>
+  `${timingLine(stage)} (CPUs idle for ${(stage.idleMs / 1_000).toFixed(0)} s)`
 
 /** Collects the results of all stages, so that the last lines of the output tell the whole outcome. */
 export class Summary {
@@ -28,7 +36,7 @@ export class Summary {
   readonly #skipped = new Map<string, number>()
   readonly #errors = new Set<string>()
   readonly #files: Timing[] = []
-  readonly #stages: (Timing & { isOk: boolean })[] = []
+  readonly #stages: Stage[] = []
   readonly #isCi: boolean
 
   /** In CI, an unexpected skip counts as a failure: a missing program must not pass for a passed test. */
@@ -40,8 +48,8 @@ export class Summary {
     return this.#passed > 0 && this.#failed === 0 && this.#stages.every(({ isOk }) => isOk)
   }
 
-  addStage(name: string, ms: number, isOk: boolean): void {
-    this.#stages.push({ name, ms, isOk })
+  addStage(stage: Stage): void {
+    this.#stages.push(stage)
   }
 
   /** Counts the tests of a file. `skipReason` is for a file whose whole project is skipped. */
@@ -88,7 +96,7 @@ export class Summary {
           .slice(0, SLOWEST_FILES)
           .map(timingLine),
       ),
-      ...section('stages:', [...this.#stages, total].map(timingLine)),
+      ...section('stages:', [...this.#stages.map(stageLine), timingLine(total)]),
       ...section(
         'skipped:',
         skipped.map(([reason, count]) => `${String(count).padStart(8)}  ${reason}`),

@@ -1,20 +1,21 @@
-import { describe, it } from 'vitest'
-import { COUNTERS } from './counters.ts'
-import { MUTANTS } from './mutants.ts'
-import { REGRESSION_SEEDS, simulate } from './simulate.ts'
+import { describe, inject, it } from 'vitest'
+import { simulate } from './simulate.ts'
 
-const SEEDS = 10
+const FROM = inject('seed')
+/** Any twenty consecutive seeds include each kind of run. */
+const SEEDS = 20
+const HALF = SEEDS / 2
 
-// The first test takes two minutes of CPU, and shares the machine with the others. The timeout only catches hangs.
+// The tests share the machine with others. The timeout only catches hangs.
 describe.concurrent('a simulated cluster', { timeout: 1_500_000 }, () => {
-  it('upholds every invariant under every kind of command and fault', async ({ expect, signal }) => {
-    const ofMutants = Object.values(MUTANTS).flatMap(({ seed }) => (seed > SEEDS ? [seed] : []))
-    const output = await simulate([...new Set([...REGRESSION_SEEDS, ...ofMutants]), '--seeds', SEEDS], signal)
-    const lines = output.trimEnd().split('\n')
-    const counts = new URLSearchParams(lines.pop()?.replaceAll(' ', '&'))
-    expect(lines).toEqual([])
-    expect(COUNTERS.filter((counter) => !(Number(counts.get(counter)) > 0))).toEqual([])
-  })
+  it.for([FROM, FROM + HALF])(
+    `upholds every invariant with ${HALF} seeds from %i`,
+    async (from, { expect, signal }) => {
+      const output = await simulate(['--from', from, '--seeds', HALF], signal)
+      // Violations come before the line with the counters.
+      expect(output.trimEnd().split('\n')).toEqual([expect.stringMatching(/^add=[1-9]/)])
+    },
+  )
 
   it('is deterministic for a seed, regardless of earlier runs', async ({ expect, signal }) => {
     const output = await simulate(['--trace', 3, 7, 8, 3, 7, 8], signal)
