@@ -5,7 +5,7 @@ import { ALL_CASES, checkCase, folderOf, PEERS, titleOf } from './start-cases.ts
 const [A, B, C] = PEERS
 const SHARED_UNIT = { bootstrap: [addressOf(A)] }
 
-/** `every-start.sim.long.test.ts` runs all cases. */
+/** `every-start.sim.long.test.ts` runs the other cases. */
 const SAMPLE = ALL_CASES.filter((_, n) => n % 61 === 0)
 
 it.each(SAMPLE.map((peers) => [titleOf(peers), peers] as const))('three peers keep their pins: %s', (_, peers) =>
