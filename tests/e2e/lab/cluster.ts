@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { Kubo, NO_ROUTERS } from '@cluster/testkit'
 import { CTL, type Programs } from '../src/command.ts'
 import { Peer, type PeerSetup } from '../src/peer.ts'
+import { quickInit } from '../src/quick-init.ts'
 import { type Host, Lab } from './hosts.ts'
 
 const REST = 9094
@@ -166,7 +167,8 @@ export class LabCluster implements AsyncDisposable {
     const setup = { name, folder, ports, secret: this.secret, env, enter, consensus, programs }
     const peer = new LabPeer(host, { ...setup, ipfs })
     this.peers.push(peer)
-    await peer.init()
+    // Other variables or another release would change the files that `quickInit` copies.
+    await (this.#options.env === undefined && programs === undefined ? quickInit(peer) : peer.init())
     return peer
   }
 

@@ -53,6 +53,8 @@ export interface StartOptions {
 }
 
 const RESTART_MS = 1_000
+const POLL_MS = 20
+const QUIET_POLL_MS = 200
 
 /** A cluster peer as an operator sees it: a directory, a daemon that may be running, and its log. */
 export class Peer {
@@ -229,9 +231,12 @@ export class Peer {
     while (performance.now() < end) {
       if (this.#child === undefined && !this.#isRestarting)
         throw new Error(`${this.name} exited before it was ready\n${this.tail()}`)
+      const logged = this.log.length
       const response = await fetch(`${this.restUrl}/health/ready`).catch(() => undefined)
       if (response?.ok) return
-      await new Promise((resolve) => setTimeout(resolve, 20))
+      // Requests take the CPU from the starting peer, so the next one waits for a new line of its log, such as READY.
+      for (let waited = 0; waited === 0 || (waited < QUIET_POLL_MS && this.log.length === logged); waited += POLL_MS)
+        await sleep(POLL_MS)
     }
     throw new Error(`${this.name} was not ready within ${timeoutMs} ms\n${this.tail()}`)
   }
