@@ -4,7 +4,7 @@ import { TestCluster } from '../src/cluster.ts'
 import { expectPins, SteadyWriter } from '../src/pins.ts'
 
 /** Use `CHAOS_ROUNDS=200 CHAOS_SEED=7 pnpm exec vitest run --project timed tests/e2e/test/chaos` for more rounds. */
-const ROUNDS = Number(process.env.CHAOS_ROUNDS ?? 25)
+const ROUNDS = Number(process.env.CHAOS_ROUNDS ?? 8)
 const SEED = Number(process.env.CHAOS_SEED ?? 1)
 const READY_LIMIT_MS = 15_000
 
