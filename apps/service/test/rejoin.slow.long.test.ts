@@ -5,7 +5,7 @@ import { eventually } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { TestPeer } from './running.ts'
 
-it('a peer that was removed while offline rejoins with --bootstrap, as its log advises', async () => {
+it('a peer that was removed while offline rejoins with --bootstrap, and without it exits first', async () => {
   const [a, b, c] = await Promise.all([TestPeer.create(), TestPeer.create(), TestPeer.create()])
   await (await a.start()).ready
   for (const joiner of [b, c]) await (await joiner.start([a.address])).ready
@@ -20,12 +20,8 @@ it('a peer that was removed while offline rejoins with --bootstrap, as its log a
   }
   expect(c.logged).not.toContain('peer no longer in peerset')
   expect(c.logged.match(/the old state is in/g)).toHaveLength(2)
-})
 
-it('a peer that was removed while offline exits on its next start, and can rejoin', async () => {
-  const [a, b, c] = await Promise.all([TestPeer.create(), TestPeer.create(), TestPeer.create()])
-  await (await a.start()).ready
-  for (const joiner of [b, c]) await (await joiner.start([a.address])).ready
+  // Without --bootstrap, the peer exits in both cases.
   for (const isForgotten of [false, true]) {
     await c.stop()
     const before = a.logged.length

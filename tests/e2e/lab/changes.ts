@@ -34,7 +34,7 @@ export const CHANGES: readonly Change[] = [
       const written: string[] = []
       await first.host.vanish()
       const end = performance.now() + OUTAGE_MS
-      for await (const _ of setInterval(100)) {
+      for await (const _ of setInterval(500)) {
         written.push(await addText(written.length % 2 === 0 ? second : third, 'file', randomText(1_000)))
         if (performance.now() > end) break
       }

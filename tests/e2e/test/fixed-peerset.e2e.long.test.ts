@@ -25,28 +25,7 @@ describe('starting multiple peers with a fixed peerset', () => {
     await expectGoodStart(peers)
   })
 
-  it('starts with a quorum, and the last peer catches up later', async () => {
-    await using cluster = await TestCluster.create()
-    const peers = await cluster.addPeers(3)
-    const ids = peers.map(({ id }) => id)
-    for (const peer of peers) {
-      await peer.writePeerstore(peers)
-      await peer.configure({ 'consensus.raft.init_peerset': ids })
-    }
-    const [a, b, late] = peers
-    if (!a || !b || !late) throw new Error('three peers')
-    a.start()
-    b.start()
-    await Promise.all([a.ready(), b.ready()])
-    const cid = cidOf('before the third')
-    await pin(a, cid)
-    late.start()
-    await late.ready()
-    await expectPins(late, [cid])
-    await expectGoodStart(peers)
-  })
-
-  it('fails after wait_for_leader_timeout without a quorum, names the missing peers, and can be retried', async () => {
+  it('fails after wait_for_leader_timeout without a quorum, names the missing peers, then starts with a quorum, and the last peer catches up', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)
     const ids = peers.map(({ id }) => id)
@@ -57,15 +36,23 @@ describe('starting multiple peers with a fixed peerset', () => {
         'consensus.raft.wait_for_leader_timeout': '3s',
       })
     }
-    const [alone, ...others] = peers
-    if (!alone) throw new Error('three peers')
+    const [alone, second, late] = peers
+    if (!alone || !second || !late) throw new Error('three peers')
     alone.start()
     expect(await alone.exited(15_000)).toBe(5)
-    for (const { id } of others) expect(alone.log).toContain(id)
+    for (const { id } of [second, late]) expect(alone.log).toContain(id)
     expect(alone.log).toContain('connection refused: nothing is listening at that address')
     expect(alone.log).toContain('***** ipfs-cluster consensus start timed out (tips below) *****')
-    for (const peer of peers) peer.start()
-    await Promise.all(peers.map((peer) => peer.ready()))
+
+    for (const peer of peers) await peer.configure({ 'consensus.raft.wait_for_leader_timeout': undefined })
+    alone.start()
+    second.start()
+    await Promise.all([alone.ready(), second.ready()])
+    const cid = cidOf('before the third')
+    await pin(alone, cid)
+    late.start()
+    await late.ready()
+    await expectPins(late, [cid])
     await expectGoodStart(peers)
   })
 })

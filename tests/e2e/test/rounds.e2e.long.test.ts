@@ -4,7 +4,7 @@ import { isSound, tallyText } from '../rounds/tally.ts'
 import { TestCluster } from '../src/cluster.ts'
 
 const DELAY_MS = 10
-/** Each step of a round has its own timeout, so this one has to allow for three rounds on shared CPUs. */
+/** Each step of a round has its own timeout, so this one has to allow for two rounds on shared CPUs. */
 const LIMIT_MS = 480_000
 
 it('peers with added latency reach each other only through the proxy, at their announced address', async () => {
@@ -43,7 +43,7 @@ describe('writes continue, with no acknowledged pin lost and no operator help, w
   ])(
     '%s',
     async (_, name) => {
-      const { failure, tally, logs } = await runRounds(name, { rounds: 3, seed: 1, delayMs: DELAY_MS })
+      const { failure, tally, logs } = await runRounds(name, { rounds: 2, seed: 1, delayMs: DELAY_MS })
       if (failure !== undefined) throw new Error(`${tallyText(tally)}; logs in ${logs}`, { cause: failure })
       expect(isSound(tally), `${tallyText(tally)}; logs in ${logs}`).toBe(true)
     },

@@ -14,8 +14,10 @@ const MB = 1_000_000
 const Bucket = 'bucket'
 /** What docs/operations/sizing.md#memory allows a peer during uploads. */
 const PEAK_MB = 400
+/** The size no longer fits into a signed 32-bit integer. */
+const LARGE_MB = 2_150
 
-it('with one peer off, the AWS SDK uploads 3 GB and reads it back', {
+it('with one peer off, the AWS SDK uploads over 2 GiB and reads it back', {
   ...NEEDS_LINUX,
   timeout: 1_800_000,
 }, async () => {
@@ -25,19 +27,18 @@ it('with one peer off, the AWS SDK uploads 3 GB and reads it back', {
   const [writer, reader] = [sdkFor(cluster.endpointOf(first)), sdkFor(cluster.endpointOf(second))]
   function* content() {
     const next = noise('large')
-    for (let n = 0; n < 3_000; n++) yield next(MB)
+    for (let n = 0; n < LARGE_MB; n++) yield next(MB)
   }
   const stream = () => Readable.from(content(), { objectMode: false })
-  const readBack = async (Key: string) => {
-    const { Body } = await reader.getObject({ Bucket, Key })
-    await checkBytes(Key, content(), Body?.transformToWebStream() ?? [])
-  }
   await writer.createBucket({ Bucket })
 
   await new Upload({ client: writer, params: { Bucket, Key: 'parts', Body: stream() } }).done()
-  await readBack('parts')
-  await writer.putObject({ Bucket, Key: 'whole', Body: stream(), ContentLength: 3_000 * MB })
-  await readBack('whole')
+  const { Body } = await reader.getObject({ Bucket, Key: 'parts' })
+  await checkBytes('parts', content(), Body?.transformToWebStream() ?? [])
+  await writer.putObject({ Bucket, Key: 'whole', Body: stream(), ContentLength: LARGE_MB * MB })
+  // Both objects must have one CID, so the end of this one is enough to show that its size is recorded too.
+  const { ContentRange } = await reader.getObject({ Bucket, Key: 'whole', Range: 'bytes=-1' })
+  expect(ContentRange).toBe(`bytes ${LARGE_MB * MB - 1}-${LARGE_MB * MB - 1}/${LARGE_MB * MB}`)
 
   expect(await cidOfObject(reader, Bucket, 'parts')).toBe(await cidOfObject(reader, Bucket, 'whole'))
   const peaks = [first, second].map((peer) => memoryMb(peer).peak)

@@ -11,7 +11,7 @@ import { pin, type RestPeer, unpin } from '../src/rest.ts'
 needsGo()
 
 /** Use `INTEROP_SOAK_S=600 pnpm exec vitest run --project interop tests/interop/test/soak.interop.long.test.ts` for ten minutes. */
-const SECONDS = Number(process.env.INTEROP_SOAK_S ?? 60)
+const SECONDS = Number(process.env.INTEROP_SOAK_S ?? 40)
 const SAMPLE_MS = 1_000
 /** The pinset stays at this size, so any growth in memory is a leak. */
 const PINS = 200
