@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
@@ -43,6 +43,10 @@ describe.each([
     }
     for (const peer of peers)
       await within(60_000, peers, async () => expect(await peer.ctlOk('health')).toContain('3 peers are online'))
+  })
+  // The log of a failed test would fail the next ones too.
+  afterEach(() => {
+    for (const peer of cluster.peers) peer.log = ''
   })
   afterAll(() => cluster?.[Symbol.asyncDispose]())
 
