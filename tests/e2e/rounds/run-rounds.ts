@@ -22,6 +22,8 @@ export interface RoundsOptions {
   readonly seed: number
   /** One-way latency between any two peers. */
   readonly delayMs: number
+  /** The steady writes to each cluster. The default takes about a core. */
+  readonly pinsPerSecond?: number
 }
 
 export interface Outcome {
@@ -36,6 +38,7 @@ export interface Outcome {
 
 /** The number of rounds after which fresh clusters are created, because some bugs only occur with a short raft log. */
 const ROUNDS_PER_CLUSTER = 10
+const PINS_PER_SECOND = 30
 
 /**
  * Runs rounds until one fails, periodically switching to fresh clusters. The pinsets are verified even after a failure.
@@ -58,7 +61,7 @@ async function runOn(
 ): Promise<Outcome> {
   const watched: WatchedCluster[] = []
   const watch = (name: string) => {
-    const cluster = new WatchedCluster(name)
+    const cluster = new WatchedCluster(name, options.pinsPerSecond ?? PINS_PER_SECOND)
     watched.push(cluster)
     return cluster
   }

@@ -5,7 +5,6 @@ import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin, SteadyWriter } from '../src/pins.ts'
 import type { Tally } from './tally.ts'
 
-const PINS_PER_SECOND = 30
 const CLIENTS = 32
 /** Timeout for each step of a scenario, generous enough for a busy machine. */
 const TIMEOUT_MS = 60_000
@@ -13,6 +12,7 @@ const TIMEOUT_MS = 60_000
 /** Tracks a cluster during a scenario: its members, acknowledged pins and leaders. */
 export class WatchedCluster {
   readonly #name: string
+  readonly #pinsPerSecond: number
   /** For each member, the length that its log output had when it joined this cluster. */
   readonly #members = new Map<Peer, number>()
   readonly #acknowledged = new Set<string>()
@@ -22,8 +22,9 @@ export class WatchedCluster {
   #writer: SteadyWriter | undefined
   #slowestMs = 0
 
-  constructor(name: string) {
+  constructor(name: string, pinsPerSecond: number) {
     this.#name = name
+    this.#pinsPerSecond = pinsPerSecond
   }
 
   get members(): Peer[] {
@@ -59,7 +60,7 @@ export class WatchedCluster {
 
   /** Starts writing pins continuously through all running members. */
   startWriting(): void {
-    this.#writer = new SteadyWriter(() => this.members.filter((peer) => peer.running), this.#name, PINS_PER_SECOND)
+    this.#writer = new SteadyWriter(() => this.members.filter((peer) => peer.running), this.#name, this.#pinsPerSecond)
   }
 
   /** Waits until some more pins are acknowledged. */

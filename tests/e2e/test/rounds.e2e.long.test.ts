@@ -43,7 +43,12 @@ describe('writes continue, with no acknowledged pin lost and no operator help, w
   ])(
     '%s',
     async (_, name) => {
-      const { failure, tally, logs } = await runRounds(name, { rounds: 2, seed: 1, delayMs: DELAY_MS })
+      const { failure, tally, logs } = await runRounds(name, {
+        rounds: 2,
+        seed: 1,
+        delayMs: DELAY_MS,
+        pinsPerSecond: 8,
+      })
       if (failure !== undefined) throw new Error(`${tallyText(tally)}; logs in ${logs}`, { cause: failure })
       expect(isSound(tally), `${tallyText(tally)}; logs in ${logs}`).toBe(true)
     },
