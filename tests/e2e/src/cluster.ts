@@ -13,8 +13,8 @@ export const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 type Changes = Partial<PeerSetup> & { initArgs?: readonly string[] }
 
 /** Runs `init` itself for a peer with unusual settings, since they may affect its files in any way. */
-const initialize = (peer: Peer, changes: Changes): Promise<void> =>
-  Object.keys(changes).every((key) => key === 'ipfs' || key === 'consensus')
+const initialize = (peer: Peer, { env = {}, ...changes }: Changes): Promise<void> =>
+  Object.keys({ ...changes, ...env }).every((key) => ['ipfs', 'consensus', 'IPFS_CLUSTER_LOG_LEVEL'].includes(key))
     ? quickInit(peer)
     : peer.init(changes.initArgs)
 
