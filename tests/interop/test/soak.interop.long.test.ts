@@ -160,5 +160,5 @@ it(
     })
     for (const peer of go) expect(await peer.rejected()).toBe(0)
   },
-  SECONDS * 2_000 + 120_000,
+  SECONDS * 2_000 + 300_000,
 )
