@@ -1,5 +1,5 @@
+import { emptyOverview } from '@cluster/health'
 import { ClusterError, pinOf, TrackerStatus, withNamedPins } from '@cluster/interface'
-import { emptyOverview } from '@cluster/interface/health'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { type Column, Table } from '../src/format/table.ts'
 import { runProgram } from './run-program.ts'

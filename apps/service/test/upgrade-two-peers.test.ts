@@ -1,4 +1,4 @@
-import { emptyOverview } from '@cluster/interface/health'
+import { emptyOverview } from '@cluster/health'
 import { expect, it } from 'vitest'
 import { twoPeersFinding } from '../src/upgrade/two-peers.ts'
 

@@ -5,6 +5,7 @@ import type {
   Logger,
   MultiaddrText,
   Operations,
+  PeerHealthFacts,
   PeerId,
   Pin,
   PinListOptions,
@@ -12,7 +13,6 @@ import type {
   SiteApi,
   StateReader,
 } from '@cluster/interface'
-import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { ConsensusPolicy, PartSettings, Reads } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'

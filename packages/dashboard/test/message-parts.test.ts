@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { CONDITIONS } from '@cluster/interface/health'
+import { CONDITIONS } from '@cluster/health'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { summarize } from '../src/page/error-summary.ts'

@@ -230,7 +230,9 @@ export {
 export { ObjectReader, type ReadObject } from './object-reader.ts'
 export type {
   ClusterOverview,
+  Condition,
   MetricHistory,
+  PeerHealthFacts,
   PeerOverview,
   PeerWork,
   RoutingStatus,

@@ -130,3 +130,37 @@ export interface MetricHistory {
   /** Oldest first. Times are Unix milliseconds. */
   readonly points: readonly (readonly [time: number, value: number])[]
 }
+
+export interface FailingWorker {
+  readonly name: string
+  readonly runs: number
+  /** Unix milliseconds. */
+  readonly sinceMs: number
+  readonly lastError: string
+}
+
+/** What the conditions test about a peer. The members beyond its overview travel only between trusted peers. */
+export interface PeerHealthFacts extends PeerOverview {
+  /** Missing if the peer makes no scheduled backups. Times are Unix milliseconds. */
+  readonly backup?:
+    | { readonly intervalMs: number; readonly lastSuccessMs?: number | undefined; readonly error?: string | undefined }
+    | undefined
+  /** Says how to restore the peer's backup. Set while the pinset lacks the pins that it has lost since. */
+  readonly restoreAdvice?: string | undefined
+  /** The TLS certificates that the peer's APIs serve. */
+  readonly certificates?: readonly { readonly api: string; readonly expiresMs: number }[] | undefined
+  /** The webhook endpoints that have responded with status 410. */
+  readonly disabledWebhooks?: readonly string[] | undefined
+  /** The background workers whose latest runs have failed, for long enough to report them. */
+  readonly failingWorkers?: readonly FailingWorker[] | undefined
+  /** A digest of each setting that all peers should share, by key. */
+  readonly settings?: Readonly<Record<string, string>> | undefined
+  /** About named pins that follow a path. Only the leader has failures. */
+  readonly following?:
+    | { readonly isInUse: boolean; readonly failures: readonly Readonly<Record<'name' | 'path' | 'error', string>>[] }
+    | undefined
+  /** Set while the state disk is below its reserve. */
+  readonly stateShortage?: string | undefined
+  /** Whether a crdt peer stayed unsynced for a second. Every write makes it unsynced for a moment. */
+  readonly isLagging?: boolean | undefined
+}

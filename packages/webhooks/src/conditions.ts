@@ -1,6 +1,6 @@
 import type { Peer } from '@cluster/core'
+import { CONDITIONS, isIssue } from '@cluster/health'
 import { type AbortOptions, millisOf } from '@cluster/interface'
-import { CONDITIONS, isIssue } from '@cluster/interface/health'
 import type { Conditions } from './alerts.ts'
 
 export interface ConditionsDeps {

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { Peer } from '@cluster/core'
-import type { PeerHealthFacts } from '@cluster/interface/health'
+import type { PeerHealthFacts } from '@cluster/interface'
 import { depsOf } from './deps.ts'
 import { Dispatcher, type DispatcherDeps, type WebhookCounts } from './dispatcher.ts'
 import type { WebhookSettings } from './section.ts'

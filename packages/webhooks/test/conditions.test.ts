@@ -1,5 +1,5 @@
+import type { ConditionName } from '@cluster/health'
 import { nanosOf } from '@cluster/interface'
-import type { ConditionName } from '@cluster/interface/health'
 import { fakeReadyStatus } from '@cluster/testkit'
 import { expect, test } from 'vitest'
 import { conditionsOf } from '../src/conditions.ts'

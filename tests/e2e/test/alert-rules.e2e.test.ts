@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { CONDITION_NAMES, CONDITIONS } from '@cluster/interface/health'
+import { CONDITION_NAMES, CONDITIONS } from '@cluster/health'
 import { expect, it, onTestFinished } from 'vitest'
 import { NEEDS_PROMETHEUS, promtool, RULES_FILE } from '../src/prometheus.ts'
 

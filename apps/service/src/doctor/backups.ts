@@ -1,5 +1,5 @@
+import { emptyOverview, evaluate } from '@cluster/health'
 import type { Clock } from '@cluster/interface'
-import { emptyOverview, evaluate } from '@cluster/interface/health'
 import { missingDataWarning, restoreAdvice } from '../backup/advice.ts'
 import { backupSettingsOf } from '../backup/section.ts'
 import { backupStatus } from '../backup/status.ts'

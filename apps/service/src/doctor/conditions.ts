@@ -1,4 +1,5 @@
-import type { Condition, ConditionName } from '@cluster/interface/health'
+import type { ConditionName } from '@cluster/health'
+import type { Condition } from '@cluster/interface'
 import { type Finding, fail, printable, warn } from './finding.ts'
 
 /** The subjects of `doctor`'s lines, which scripts match. Other conditions have the subject `health`. */

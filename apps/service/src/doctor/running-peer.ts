@@ -1,5 +1,5 @@
+import { conditionsIn, emptyOverview, healthVerdictOf, isIssue, withReplicaCount } from '@cluster/health'
 import { type ClusterOverview, errorText, type PeerStatus } from '@cluster/interface'
-import { conditionsIn, emptyOverview, healthVerdictOf, isIssue, withReplicaCount } from '@cluster/interface/health'
 import { systemClock } from '@cluster/runtime'
 import type { ServiceConfig } from '../config/schema.ts'
 import { clientOf, credentialsProblem, type OwnPeer } from '../status/own-client.ts'

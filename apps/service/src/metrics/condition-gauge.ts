@@ -1,5 +1,5 @@
 import type { Peer } from '@cluster/core'
-import { CONDITION_NAMES } from '@cluster/interface/health'
+import { CONDITION_NAMES } from '@cluster/health'
 import type { Registry } from 'prom-client'
 import { derived, gaugesIn, perScrape, type ScrapeDeps } from './gauges.ts'
 

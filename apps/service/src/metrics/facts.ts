@@ -1,6 +1,5 @@
 import { PeerFacts } from '@cluster/core'
-import type { Clock, Factors } from '@cluster/interface'
-import type { PeerHealthFacts } from '@cluster/interface/health'
+import type { Clock, Factors, PeerHealthFacts } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { restoreAdvice } from '../backup/advice.ts'
 import type { ScheduledBackups } from '../backup/scheduled.ts'

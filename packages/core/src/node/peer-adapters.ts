@@ -1,6 +1,15 @@
 import type { ConsensusSettings, RaftSessionDeps } from '@cluster/consensus-raft'
-import type { Clock, Factors, IpfsConnector, Logger, PeerAddresses, PeerId, Random, Tracing } from '@cluster/interface'
-import type { PeerHealthFacts } from '@cluster/interface/health'
+import type {
+  Clock,
+  Factors,
+  IpfsConnector,
+  Logger,
+  PeerAddresses,
+  PeerHealthFacts,
+  PeerId,
+  Random,
+  Tracing,
+} from '@cluster/interface'
 import type { ClusterSettings, ConsensusPolicy } from '@cluster/peer-kit'
 import type { IpfsPort, IpfsRemoval } from '@cluster/peer-kit/ipfs'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'

@@ -1,5 +1,5 @@
+import type { PeerHealthFacts } from '@cluster/interface'
 import { ClusterError } from '@cluster/interface'
-import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { LocalPeer } from '@cluster/peer-kit/rpc'
 
 export interface AttachedWebhooks {

@@ -1,5 +1,4 @@
-import type { Clock } from '@cluster/interface'
-import type { PeerHealthFacts } from '@cluster/interface/health'
+import type { Clock, PeerHealthFacts } from '@cluster/interface'
 import type { Workers } from '@cluster/runtime'
 
 /** Some workers retry several times a second, so a number of failures alone says little. */

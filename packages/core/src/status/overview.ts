@@ -1,3 +1,5 @@
+import { CONDITIONS, type Evaluation, emptyOverview, evaluate } from '@cluster/health'
+import type { PeerHealthFacts } from '@cluster/interface'
 import {
   type AbortOptions,
   type Alert,
@@ -13,7 +15,6 @@ import {
   type ReplicaHealth,
   type StateReader,
 } from '@cluster/interface'
-import { CONDITIONS, type Evaluation, emptyOverview, evaluate, type PeerHealthFacts } from '@cluster/interface/health'
 import type { ClusterSettings, ConsensusPolicy } from '@cluster/peer-kit'
 import { Cached } from '@cluster/peer-kit'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'

@@ -1,3 +1,4 @@
+import type { PeerHealthFacts } from '@cluster/interface'
 import {
   type AbortOptions,
   type Alert,
@@ -9,7 +10,6 @@ import {
   type PeerWork,
   type ScrubStatus,
 } from '@cluster/interface'
-import type { PeerHealthFacts } from '@cluster/interface/health'
 import type { ClusterSettings, ConsensusPolicy } from '@cluster/peer-kit'
 import { Cached } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'

@@ -1,3 +1,4 @@
+import type { Evaluation } from '@cluster/health'
 import {
   type AbortOptions,
   type Alert,
@@ -19,7 +20,6 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import type { LocalExplanation } from '@cluster/interface/api'
-import type { Evaluation } from '@cluster/interface/health'
 import type { Reads } from '@cluster/peer-kit'
 import { showAllNames, showNames } from '@cluster/peer-kit'
 import type { LocalOption } from '@cluster/peer-kit/rpc'

@@ -1,12 +1,6 @@
 import { ownerNames, scanNamedPins, Tables } from '@cluster/accounts'
+import { type BackupLine, backupLinesOf, isGoodVersion, type StoppedBackup, stoppedBackupOf } from '@cluster/health'
 import { type Clock, type ConsensusSession, type PeerStatus, pinMarks, type Rows } from '@cluster/interface'
-import {
-  type BackupLine,
-  backupLinesOf,
-  isGoodVersion,
-  type StoppedBackup,
-  stoppedBackupOf,
-} from '@cluster/interface/health'
 import { Cached } from '@cluster/peer-kit'
 import { within } from '@cluster/runtime'
 

@@ -1,5 +1,5 @@
+import { healthVerdictOf, withReplicaCount } from '@cluster/health'
 import { ClusterError, type Pin, PinType, pinOf } from '@cluster/interface'
-import { healthVerdictOf, withReplicaCount } from '@cluster/interface/health'
 import { pause } from '@cluster/runtime'
 import { cidOf, collect } from '@cluster/testkit'
 import { afterEach, describe, expect, it, vi } from 'vitest'

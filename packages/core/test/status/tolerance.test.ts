@@ -1,5 +1,5 @@
+import { failureToleranceOf } from '@cluster/health'
 import { type PeerId, pinOf } from '@cluster/interface'
-import { failureToleranceOf } from '@cluster/interface/health'
 import { pause } from '@cluster/runtime'
 import { cidOf } from '@cluster/testkit'
 import { afterEach, describe, expect, it, vi } from 'vitest'

@@ -1,5 +1,5 @@
+import { healthVerdictOf } from '@cluster/health'
 import { ClusterError, pinOf } from '@cluster/interface'
-import { healthVerdictOf } from '@cluster/interface/health'
 import { expect, it, vi } from 'vitest'
 import { YOUNG_MS } from '../../src/status/new-pins.ts'
 import { a, MINUTE, pin, second, start, world } from '../holdings/support.ts'

@@ -1,5 +1,5 @@
+import { lacksLeader, quorumOf } from '@cluster/health'
 import { type ClusterOverview, millisOf, type PeerOverview } from '@cluster/interface'
-import { lacksLeader, quorumOf } from '@cluster/interface/health'
 import { count } from '../format.ts'
 
 export const workOf = ({ peers }: ClusterOverview) => {

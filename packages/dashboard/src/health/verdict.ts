@@ -1,5 +1,5 @@
-import type { ClusterOverview } from '@cluster/interface'
-import { type Condition, type ConditionName, type HealthVerdict, healthVerdictOf } from '@cluster/interface/health'
+import { type ConditionName, type HealthVerdict, healthVerdictOf } from '@cluster/health'
+import type { ClusterOverview, Condition } from '@cluster/interface'
 
 /** Something that needs attention, and what to do about it. */
 export interface Finding {

@@ -1,5 +1,5 @@
+import { CONDITIONS } from '@cluster/health'
 import { type Alert, type ClusterOverview, millisOf } from '@cluster/interface'
-import { CONDITIONS } from '@cluster/interface/health'
 import { ago, peerName } from '../format.ts'
 import { Empty, Panel } from './components.tsx'
 import { Message } from './message.tsx'

@@ -1,5 +1,5 @@
+import { isNearlyFull, quorumOf } from '@cluster/health'
 import type { ClusterOverview, PeerOverview } from '@cluster/interface'
-import { isNearlyFull, quorumOf } from '@cluster/interface/health'
 import { bytes, peerName } from '../format.ts'
 import { isCrdt, isOfflineForMaintenance, quorumText } from '../health/peers.ts'
 import { Badge } from './components.tsx'

@@ -1,7 +1,7 @@
 /** The user-facing strings, grouped by view, except those in accounts/texts.ts. They use the same terms as ipfs-cluster-ctl and the REST API. */
 
+import { CONDITIONS } from '@cluster/health'
 import { millisOf, type ScrubStatus } from '@cluster/interface'
-import { CONDITIONS } from '@cluster/interface/health'
 import { count, dateTime, number } from '../format.ts'
 
 /** Capitalizes a message from the API, unless it starts with a URL or a CID, and ends it with a period. */

@@ -1,5 +1,5 @@
+import { failureToleranceOf } from '@cluster/health'
 import type { ClusterOverview } from '@cluster/interface'
-import { failureToleranceOf } from '@cluster/interface/health'
 import { useContext } from 'preact/hooks'
 import { Panel } from './components.tsx'
 import { Message } from './message.tsx'

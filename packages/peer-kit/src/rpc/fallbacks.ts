@@ -3,6 +3,8 @@
  * refuses a call, as in crdt mode, or has not been asked for its release yet.
  */
 
+import { emptyOverview } from '@cluster/health'
+import type { PeerHealthFacts } from '@cluster/interface'
 import {
   type AbortOptions,
   type CidText,
@@ -12,7 +14,6 @@ import {
   type PeerId,
   type RepoGc,
 } from '@cluster/interface'
-import { emptyOverview, type PeerHealthFacts } from '@cluster/interface/health'
 import { ifSupported, lacksMethod, NOT_FOUND } from '@cluster/rpc'
 import { callAll, PEER_TIMEOUT_MS, within, withMethods } from '@cluster/runtime'
 import type { MemberReleases } from './member-releases.ts'

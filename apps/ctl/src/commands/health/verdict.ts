@@ -1,4 +1,3 @@
-import type { ClusterOverview, PinRequest } from '@cluster/interface'
 import {
   backupLineOf,
   CONDITIONS,
@@ -9,7 +8,8 @@ import {
   isIssue,
   stoppedBackupOf,
   withReplicaCount,
-} from '@cluster/interface/health'
+} from '@cluster/health'
+import type { ClusterOverview, PinRequest } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { EXIT, SilentExit } from '../../client-error.ts'
 import { escapeStrings } from '../../format/escape.ts'

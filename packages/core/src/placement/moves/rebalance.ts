@@ -1,5 +1,5 @@
+import { CONDITIONS } from '@cluster/health'
 import type { AbortOptions, BlockedPins, PeerId, Rebalance, Stall } from '@cluster/interface'
-import { CONDITIONS } from '@cluster/interface/health'
 import type { FailureDomains } from '../../holdings/domains.ts'
 import { confirmedOf, type ObservedPin } from '../../holdings/observed.ts'
 import { NEVER_EXPIRES, WHOLE_CLUSTER } from '../../membership/peers/index.ts'

@@ -1,5 +1,5 @@
+import { CONDITIONS } from '@cluster/health'
 import { type AbortOptions, ClusterError, type PeerId, type PeerSet, type Stall } from '@cluster/interface'
-import { CONDITIONS } from '@cluster/interface/health'
 import { confirmedOf, type ObservedPin, type ReplicaState } from '../../holdings/observed.ts'
 import type { Survey } from '../../holdings/survey.ts'
 import type { Connectivity, Link } from '../../membership/peers/index.ts'

@@ -1,7 +1,6 @@
 /** Health checks, metrics and the overview of the cluster. */
 
-import type { PeerHealthFacts } from '../../health/facts.ts'
-import type { Condition } from '../../overview.ts'
+import type { Condition, PeerHealthFacts } from '../../overview.ts'
 import {
   type ClusterOverview,
   type MetricHistory,

@@ -1,4 +1,4 @@
-import type { Condition } from '../overview.ts'
+import type { Condition } from '@cluster/interface'
 import { CONDITIONS, type ConditionName } from './conditions.ts'
 import type { HealthFacts } from './facts.ts'
 

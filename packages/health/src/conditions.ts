@@ -1,7 +1,4 @@
-import { divergedError } from '../divergence.ts'
-import { ClusterError } from '../errors.ts'
-import { FEWER_COPIES } from '../factors.ts'
-import { millisOf } from '../time.ts'
+import { ClusterError, divergedError, FEWER_COPIES, millisOf } from '@cluster/interface'
 import { differingSettings, noFailureTolerated, noLeader, peersDown } from './cluster-tests.ts'
 import { count, isNearlyFull, listOf } from './facts.ts'
 import { type ConditionRule, onAlert, onEachPeer } from './rule.ts'

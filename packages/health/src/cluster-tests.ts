@@ -1,6 +1,6 @@
 /** The tests of the conditions that compare several peers. */
 
-import { ClusterError } from '../errors.ts'
+import { ClusterError } from '@cluster/interface'
 import { count, type HealthFacts, lacksLeader, listOf, nameIn, quorumOf } from './facts.ts'
 import type { Occurrence } from './rule.ts'
 

@@ -1,5 +1,4 @@
-import type { ClusterOverview, Condition } from '../overview.ts'
-import type { ReplicaHealth } from '../replicas.ts'
+import type { ClusterOverview, Condition, ReplicaHealth } from '@cluster/interface'
 import type { ConditionName } from './conditions.ts'
 import { evaluate } from './evaluate.ts'
 import { count, listOf, nameIn } from './facts.ts'

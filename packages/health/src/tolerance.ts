@@ -1,7 +1,6 @@
 /** How many peers may fail at the same time (docs/operations/failures.md#what-the-cluster-survives). */
 
-import type { ClusterOverview, WriteCapacity } from '../overview.ts'
-import type { QuorumStatus } from '../peer-status.ts'
+import type { ClusterOverview, QuorumStatus, WriteCapacity } from '@cluster/interface'
 import { count, lacksLeader, listOf, quorumOf } from './facts.ts'
 
 export interface ToleranceLine {

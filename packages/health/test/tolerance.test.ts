@@ -1,6 +1,7 @@
+import type { ClusterOverview, PeerStatus, QuorumStatus } from '@cluster/interface'
 import { expect, it } from 'vitest'
-import { emptyOverview, failureToleranceOf } from '../src/health/index.ts'
-import type { ClusterOverview, PeerStatus, QuorumStatus } from '../src/index.ts'
+import { emptyOverview } from '../src/facts.ts'
+import { failureToleranceOf } from '../src/tolerance.ts'
 
 interface Shape {
   readonly peers: number

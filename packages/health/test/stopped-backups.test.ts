@@ -1,7 +1,7 @@
+import { PinKey } from '@cluster/interface'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { backupLineOf, backupLinesOf, type StoppedBackup, stoppedBackupOf } from '../src/health/index.ts'
-import { PinKey } from '../src/index.ts'
+import { backupLineOf, backupLinesOf, type StoppedBackup, stoppedBackupOf } from '../src/backups.ts'
 
 const HOUR = 3_600_000
 const NOW = Date.UTC(2030, 0, 31)

@@ -1,10 +1,15 @@
 /** Tells when the backups that `save --every` has made have stopped. */
 
-import { ADMIN_ACCOUNT, type PinRequest } from '../accounts.ts'
-import { formatGoDuration } from '../duration.ts'
-import { escapeControls } from '../escape-controls.ts'
-import { isIncompleteVersion, pinMarks } from '../pin-kinds.ts'
-import { dateOf, lastRunOf } from '../versions.ts'
+import {
+  ADMIN_ACCOUNT,
+  dateOf,
+  escapeControls,
+  formatGoDuration,
+  isIncompleteVersion,
+  lastRunOf,
+  type PinRequest,
+  pinMarks,
+} from '@cluster/interface'
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS

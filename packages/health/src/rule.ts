@@ -1,5 +1,5 @@
-import type { Condition } from '../overview.ts'
-import { type HealthFacts, nameIn, type PeerHealthFacts } from './facts.ts'
+import type { Condition, PeerHealthFacts } from '@cluster/interface'
+import { type HealthFacts, nameIn } from './facts.ts'
 
 /** One case of a condition. Its `fix` replaces the general one. */
 export type Occurrence = Pick<Condition, 'summary'> & Partial<Pick<Condition, 'peer' | 'instance' | 'fix'>>
