@@ -1,14 +1,7 @@
 /** `pin rm` with names. */
 
-import {
-  ADMIN_ACCOUNT,
-  type CidText,
-  followedPath,
-  isCompleteCid,
-  nameHolderOf,
-  pinMarks,
-  pinViews,
-} from '@cluster/interface'
+import { nameHolderOf } from '@cluster/accounts/versions'
+import { ADMIN_ACCOUNT, type CidText, followedPath, isCompleteCid, pinMarks, pinViews } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { pathArgument } from './arguments.ts'
 import { ClientError } from './client-error.ts'

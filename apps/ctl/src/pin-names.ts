@@ -1,21 +1,17 @@
 /** Lets commands take the name of a pin in place of its CID (docs/reference/ctl.md#names-in-commands). */
 
+import { currentPins, type NameHolder, nameHolderOf, namesInPath, pinToRead } from '@cluster/accounts/versions'
 import {
   ADMIN_ACCOUNT,
   type BulkChange,
   type CidText,
   cidTypoHint,
   contentPath,
-  currentPins,
   isCompleteCid,
   isUnsetTime,
   millisOf,
-  type NameHolder,
-  nameHolderOf,
-  namesInPath,
   type PinRequest,
   PinType,
-  pinToRead,
   pinViews,
   replicasIn,
   replicationOf,

@@ -2,7 +2,8 @@
 
 import querystring from 'node:querystring'
 import { differingOptions, isUnreleased, type RequestRecord, type StoredRequest } from '@cluster/accounts'
-import { type AddOptions, ClusterError, dateOf, PinKey, pinMarks } from '@cluster/interface'
+import { dateOf } from '@cluster/accounts/versions'
+import { type AddOptions, ClusterError, PinKey, pinMarks } from '@cluster/interface'
 
 type Metadata = AddOptions['metadata']
 

@@ -1,5 +1,6 @@
 import { ifSameVersions, ifUnchanged, type StoredRequest } from '@cluster/accounts'
-import { type AbortOptions, currentPins } from '@cluster/interface'
+import { currentPins } from '@cluster/accounts/versions'
+import type { AbortOptions } from '@cluster/interface'
 import { holdersOf } from '@cluster/peer-kit'
 import type { AccountDeps } from './deps.ts'
 import type { Put } from './plan.ts'

@@ -5,21 +5,18 @@
 
 import { ifSameVersions, isUnreleased, type RequestRecord, type StoredRequest, versionsOf } from '@cluster/accounts'
 import {
-  type AbortOptions,
   assertReleasesNoMore,
   BACKUP_RETENTION,
   dateOf,
   isCalendar,
-  isIncompleteVersion,
   keptTerms,
-  PinKey,
   parseRetention,
-  pinMarks,
   type Retention,
   retentionOf,
   retentionText,
   VERSIONS_MAX,
-} from '@cluster/interface'
+} from '@cluster/accounts/versions'
+import { type AbortOptions, isIncompleteVersion, PinKey, pinMarks } from '@cluster/interface'
 import { formatOperation, newOperation } from '@cluster/peer-kit'
 import type { AccountDeps } from './deps.ts'
 

@@ -4,9 +4,9 @@
  */
 
 import type { StoredPage, StoredRequest } from '@cluster/accounts'
+import { dateOf } from '@cluster/accounts/versions'
 import {
   type CidText,
-  dateOf,
   type GlobalPinInfo,
   nanosOf,
   type PeerId,

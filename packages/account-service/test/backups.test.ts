@@ -1,6 +1,7 @@
 import { Tables } from '@cluster/accounts'
 import { recordOf } from '@cluster/accounts/harness'
-import { nanosOf, PinKey, versionAt } from '@cluster/interface'
+import { versionAt } from '@cluster/accounts/versions'
+import { nanosOf, PinKey } from '@cluster/interface'
 import { addOptions } from '@cluster/testkit'
 import { clockOffBy, now, pass, run } from '@cluster/testkit/harness'
 import { describe, expect, it } from 'vitest'

@@ -1,5 +1,5 @@
+import { csvLine, usageCsv } from '@cluster/accounts/csv'
 import { pinOf } from '@cluster/interface'
-import { csvLine, usageCsv } from '@cluster/interface/csv'
 import { expect, test } from 'vitest'
 import { asListed, csvOf } from '../src/page/pins-csv.ts'
 

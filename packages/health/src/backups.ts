@@ -1,12 +1,11 @@
 /** Tells when the backups that `save --every` has made have stopped. */
 
+import { dateOf, lastRunOf } from '@cluster/accounts/versions'
 import {
   ADMIN_ACCOUNT,
-  dateOf,
   escapeControls,
   formatGoDuration,
   isIncompleteVersion,
-  lastRunOf,
   type PinRequest,
   pinMarks,
 } from '@cluster/interface'

@@ -233,3 +233,11 @@ export function inheritedFactors(
 /** The `/ipns/` path that a named pin follows, given its newest version. */
 export const followedPath = (version: Pick<PinRequest, 'account' | 'metadata'> | undefined): string | undefined =>
   version?.account === ADMIN_ACCOUNT && pinMarks(version).isFollowing ? pinMarks(version).resolvedFrom : undefined
+
+/** What a name stands for. */
+export interface NameTarget extends Pick<PinRequest, 'name' | 'cid'> {
+  /** When the content got the name, in Unix milliseconds. 0 if that is not known. */
+  readonly addedAt: number
+  /** Whether the name is that of a named pin. A newer pin with the name takes precedence over its versions. */
+  readonly hasVersions: boolean
+}

@@ -12,6 +12,7 @@
 
 import './node-version.ts'
 
+export type { NameTarget } from './accounts.ts'
 export {
   type AccessToken,
   type Account,
@@ -219,14 +220,6 @@ export { jsonLines } from './json-lines.ts'
 export { isObject } from './json-object.ts'
 export { rejectUnknownPinOptions } from './known-options.ts'
 export { announceListenAddresses, isAmong, selfDialGater } from './listening.ts'
-export {
-  currentPins,
-  type NameHolder,
-  type NameTarget,
-  nameHolderOf,
-  namesInPath,
-  pinToRead,
-} from './name-resolution.ts'
 export { ObjectReader, type ReadObject } from './object-reader.ts'
 export type {
   ClusterOverview,
@@ -300,6 +293,7 @@ export {
   rulesOf,
   withOwnCid,
   withoutSearchMark,
+  wordsOf,
 } from './pin-kinds.ts'
 export { pinHasName, pinHasText, pinNamesOf, withNamedPins, withoutNamedPins } from './pin-names.ts'
 export { PIN_SORTS, type PinSort, pinOrders } from './pin-orders.ts'
@@ -372,18 +366,6 @@ export {
   withoutRequesters,
   withRequesters,
 } from './requested-pin.ts'
-export {
-  assertReleasesNoMore,
-  BACKUP_RETENTION,
-  isCalendar,
-  keepsAllOf,
-  keptTerms,
-  parseRetention,
-  type Retention,
-  retentionOf,
-  retentionText,
-  VERSIONS_MAX,
-} from './retention.ts'
 export type { AccountLog, Row, RowRange, Rows, RowWrite } from './rows.ts'
 export type {
   AbortOptions,
@@ -416,4 +398,3 @@ export { formatExpiry, formatTime, isUnsetTime, millisOf, nanosOf, parseTime, pa
 export { jsonReplacer, withToJson } from './to-json.ts'
 export { normalized } from './unicode.ts'
 export type { VerifyOptions } from './verify.ts'
-export { dateOf, lastRunOf, termsOf, versionAt } from './versions.ts'

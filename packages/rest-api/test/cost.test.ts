@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream'
-import { addressTypoHint, finderOf, parseDuration, parseRetention, parseTypedTime } from '@cluster/interface'
+import { parseRetention } from '@cluster/accounts/versions'
+import { addressTypoHint, finderOf, parseDuration, parseTypedTime } from '@cluster/interface'
 import { ROUTES, TAR_BODY_BYTES_MAX } from '@cluster/interface/api'
 import { canonicalCid, cidFromBytes, parseMultiaddr, parsePeerId } from '@cluster/interface/forms'
 import {

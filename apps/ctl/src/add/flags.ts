@@ -1,7 +1,8 @@
 /** The flags of `add` and `save`, and the options of the upload that they select. */
 
+import { isCalendar, parseRetention, retentionText } from '@cluster/accounts/versions'
 import { Flags } from '@cluster/cli'
-import { type AddOptions, isCalendar, parseRetention, retentionText } from '@cluster/interface'
+import type { AddOptions } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import type { Interfaces } from '@oclif/core'
 import { expireArgument, metadataArgument } from '../arguments.ts'

@@ -1,6 +1,6 @@
+import { usageCsv } from '@cluster/accounts/csv'
 import { Args, Flags } from '@cluster/cli'
 import { ROUTES } from '@cluster/interface/api'
-import { usageCsv } from '@cluster/interface/csv'
 import { requiredArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { terminalConfirm } from '../confirm.ts'

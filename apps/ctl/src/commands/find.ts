@@ -1,6 +1,7 @@
 import { posix } from 'node:path'
+import { termsOf } from '@cluster/accounts/versions'
 import { Args } from '@cluster/cli'
-import { type CidText, isIncompleteVersion, termsOf } from '@cluster/interface'
+import { type CidText, isIncompleteVersion } from '@cluster/interface'
 import { filePathArgument, requiredArgument } from '../arguments.ts'
 import { ClientError, EXIT } from '../client-error.ts'
 import { REPAIR_FIX } from '../download/unsaved.ts'

@@ -1,15 +1,6 @@
+import { BACKUP_RETENTION, isCalendar, parseRetention, retentionOf, retentionText } from '@cluster/accounts/versions'
 import { Flags } from '@cluster/cli'
-import {
-  type AddOptions,
-  BACKUP_RETENTION,
-  isCalendar,
-  PinKey,
-  type PinRequest,
-  parseRetention,
-  pinMarks,
-  retentionOf,
-  retentionText,
-} from '@cluster/interface'
+import { type AddOptions, PinKey, type PinRequest, pinMarks } from '@cluster/interface'
 import { type AddFlags, addFlags, BACKUP_CHUNKER } from '../add/flags.ts'
 import { machineMark, sourceOf } from '../add/source.ts'
 import { ClientError } from '../client-error.ts'

@@ -1,13 +1,11 @@
+import { dateOf, retentionOf, retentionText } from '@cluster/accounts/versions'
 import {
   type AccessToken,
   type Account,
   type AccountRemoval,
-  dateOf,
   isIncompleteVersion,
   nanosOf,
   type PinRequest,
-  retentionOf,
-  retentionText,
 } from '@cluster/interface'
 import type { WhoAmI } from '@cluster/rest-api/client'
 import { countOf, humanBytes } from './human.ts'

@@ -1,6 +1,7 @@
 /** How the versions of a name are listed. */
 
-import { dateOf, isIncompleteVersion, keptTerms, type PinRequest, pinMarks } from '@cluster/interface'
+import { dateOf, keptTerms } from '@cluster/accounts/versions'
+import { isIncompleteVersion, type PinRequest, pinMarks } from '@cluster/interface'
 import { ROUTES } from '@cluster/interface/api'
 import type { Output } from '../output.ts'
 import { requestText } from './accounts.ts'

@@ -1,7 +1,8 @@
 /** The confirmation that a lower `--keep` needs (docs/reference/retention.md#changing-a-policy). */
 
+import { assertReleasesNoMore, parseRetention, retentionOf } from '@cluster/accounts/versions'
 import { Flags } from '@cluster/cli'
-import { assertReleasesNoMore, isClusterError, type PinRequest, parseRetention, retentionOf } from '@cluster/interface'
+import { isClusterError, type PinRequest } from '@cluster/interface'
 import { ClientError } from '../client-error.ts'
 import { terminalConfirm } from '../confirm.ts'
 import { escapeError } from '../format/escape.ts'

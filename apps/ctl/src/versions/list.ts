@@ -1,14 +1,7 @@
 /** The versions of a name that have content to read. */
 
-import {
-  type CidText,
-  dateOf,
-  isIncompleteVersion,
-  type NameHolder,
-  PinKey,
-  type PinRequest,
-  pinMarks,
-} from '@cluster/interface'
+import { dateOf, type NameHolder } from '@cluster/accounts/versions'
+import { type CidText, isIncompleteVersion, PinKey, type PinRequest, pinMarks } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { escapeForTerminal } from '../format/escape.ts'
 import { shellWord } from '../format/shell.ts'

@@ -1,7 +1,8 @@
 /** Which version `get`, `ls`, `cat` and `diff` read, and what they say about it. */
 
 import { posix } from 'node:path'
-import { isIncompleteVersion, type PinMarks, pinMarks, termsOf, versionAt } from '@cluster/interface'
+import { termsOf, versionAt } from '@cluster/accounts/versions'
+import { isIncompleteVersion, type PinMarks, pinMarks } from '@cluster/interface'
 import { affectsAllPins, RestError } from '@cluster/rest-api/client'
 import { filePathArgument } from '../arguments.ts'
 import { ClientError, DownloadError } from '../client-error.ts'

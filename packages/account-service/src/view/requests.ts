@@ -11,6 +11,7 @@ import {
   versionNames,
   versionsOf,
 } from '@cluster/accounts'
+import { type Retention, VERSIONS_MAX } from '@cluster/accounts/versions'
 import {
   type AbortOptions,
   type Account,
@@ -31,9 +32,7 @@ import {
   type RequestApi,
   type RequestPage,
   type RequestQuery,
-  type Retention,
   type Scope,
-  VERSIONS_MAX,
   type WantedPin,
   withOwnCid,
 } from '@cluster/interface'

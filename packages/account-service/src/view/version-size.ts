@@ -1,17 +1,8 @@
 /** Settles the size and the charge of an uploaded version before its commit (docs/internals/sizing-versions.md). */
 
 import { type CommandOf, likelyBases, possibleBases, versionsOf } from '@cluster/accounts'
-import {
-  type AbortOptions,
-  type AddOptions,
-  BACKUP_RETENTION,
-  ClusterError,
-  isCalendar,
-  isClusterError,
-  type Pin,
-  parseRetention,
-  retentionOf,
-} from '@cluster/interface'
+import { BACKUP_RETENTION, isCalendar, parseRetention, retentionOf } from '@cluster/accounts/versions'
+import { type AbortOptions, type AddOptions, ClusterError, isClusterError, type Pin } from '@cluster/interface'
 import { versionId } from '../plan.ts'
 import { isBackup } from '../retention.ts'
 import type { AccountRequests } from './requests.ts'

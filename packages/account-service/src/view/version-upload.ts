@@ -2,27 +2,29 @@
 
 import { higher, ifSameVersions, isUnreleased, outdatedByNext, type StoredRequest, versionsOf } from '@cluster/accounts'
 import {
-  type AddOptions,
   BACKUP_RETENTION,
+  currentPins,
+  keepsAllOf,
+  parseRetention,
+  type Retention,
+  retentionOf,
+  retentionText,
+} from '@cluster/accounts/versions'
+import {
+  type AddOptions,
   badRequest,
   type ChangeOptions,
   type CidText,
   ClusterError,
-  currentPins,
   inheritedFactors,
   isClusterError,
   isIncompleteVersion,
   isUnsetTime,
-  keepsAllOf,
   millisOf,
   type PeerId,
   type Pin,
   type PinRequest,
-  parseRetention,
   pinMarks,
-  type Retention,
-  retentionOf,
-  retentionText,
 } from '@cluster/interface'
 import { holdersOf } from '@cluster/peer-kit'
 import { assertSameSource, marksOfUpload, onlyRenews, withVersionMarks } from '../backup-marks.ts'

@@ -1,11 +1,5 @@
-import {
-  type AccountView,
-  type AddOptions,
-  isIncompleteVersion,
-  PinKey,
-  retentionOf,
-  retentionText,
-} from '@cluster/interface'
+import { retentionOf, retentionText } from '@cluster/accounts/versions'
+import { type AccountView, type AddOptions, isIncompleteVersion, PinKey } from '@cluster/interface'
 import { addOptions, once } from '@cluster/testkit'
 import { pass, run } from '@cluster/testkit/harness'
 import { account, reaches } from './accounts.ts'

@@ -1,5 +1,6 @@
 import { backUpTo, cidsOf, DAY } from '@cluster/account-service/harness'
-import { dateOf, lastRunOf, type Operations, PinKey, pinMarks } from '@cluster/interface'
+import { dateOf, lastRunOf } from '@cluster/accounts/versions'
+import { type Operations, PinKey, pinMarks } from '@cluster/interface'
 import { flat, SeededRandom } from '@cluster/testkit'
 import { clockOffBy, now, run } from '@cluster/testkit/harness'
 import { describe, expect, it } from 'vitest'

@@ -1,9 +1,8 @@
+import { dateOf, nameHolderOf } from '@cluster/accounts/versions'
 import {
-  dateOf,
   type GlobalPinInfo,
   isRecord,
   millisOf,
-  nameHolderOf,
   nanosOf,
   PIN_SORTS,
   type PinRequest,

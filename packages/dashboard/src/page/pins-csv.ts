@@ -1,5 +1,5 @@
+import { type Cell, csvLine } from '@cluster/accounts/csv'
 import { formatTime, pinOrders, pinViews, type SizedPin } from '@cluster/interface'
-import { type Cell, csvLine } from '@cluster/interface/csv'
 import type { PinOrder } from './pin-source.ts'
 import type { Choice } from './selection.ts'
 

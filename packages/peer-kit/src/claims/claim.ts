@@ -1,9 +1,9 @@
 /** A claim is one owner's wish that a CID be stored: an administrator's plain pin, or a request in the account log. */
 
 import { nameOfEntry, type RequestRecord, type StoredRequest } from '@cluster/accounts'
+import { dateOf } from '@cluster/accounts/versions'
 import type { ConsensusSession, Rows } from '@cluster/interface'
 import {
-  dateOf,
   millisOf,
   nanosOf,
   type PeerId,

@@ -1,22 +1,18 @@
 /** Resolves the names of pins from this peer's state, in both consensus modes. */
 
 import { queryRequests, Tables } from '@cluster/accounts'
+import { currentPins, type NameHolder, nameHolderOf, namesInPath, pinToRead } from '@cluster/accounts/versions'
 import type { Clock, ConsensusSession, StateReader } from '@cluster/interface'
 import {
   type AbortOptions,
   ADMIN_ACCOUNT,
   ClusterError,
-  currentPins,
   millisOf,
-  type NameHolder,
   type NameTarget,
-  nameHolderOf,
-  namesInPath,
   nanosOf,
   type Pin,
   PinKey,
   PinType,
-  pinToRead,
 } from '@cluster/interface'
 import { isPart } from '@cluster/pinset'
 import { Cached, costlyTtl } from '../cached.ts'

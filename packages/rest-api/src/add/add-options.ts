@@ -1,11 +1,5 @@
-import {
-  type AddOptions,
-  addOptionsOf,
-  type Clock,
-  ClusterError,
-  parseRetention,
-  retentionText,
-} from '@cluster/interface'
+import { parseRetention, retentionText } from '@cluster/accounts/versions'
+import { type AddOptions, addOptionsOf, type Clock, ClusterError } from '@cluster/interface'
 import { METADATA_FORMAT, VERSION_SUFFIX } from '../contract/part-name.ts'
 import { booleanIn } from '../http/booleans.ts'
 import { parseCidText } from '../http/ids.ts'

@@ -1,5 +1,5 @@
+import { usageCsv } from '@cluster/accounts/csv'
 import type { Account } from '@cluster/interface'
-import { usageCsv } from '@cluster/interface/csv'
 import { useState } from 'preact/hooks'
 import { Badge, Icon, TableHead } from '../components.tsx'
 import { attempt } from '../notices.tsx'

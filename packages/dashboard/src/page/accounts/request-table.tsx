@@ -1,4 +1,5 @@
-import { dateOf, type PinRequest, pinMarks, type RequestStatus } from '@cluster/interface'
+import { dateOf } from '@cluster/accounts/versions'
+import { type PinRequest, pinMarks, type RequestStatus } from '@cluster/interface'
 import { ago, bytes, short } from '../../format.ts'
 import { Badge, TableHead } from '../components.tsx'
 import { CopyButton } from '../controls.tsx'

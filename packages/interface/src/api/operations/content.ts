@@ -1,9 +1,9 @@
 /** Uploads and downloads. */
 
+import type { NameTarget } from '../../accounts.ts'
 import { PATH_NAMESPACES } from '../../cid-text.ts'
 import type { ContentDag, ContentEntry, ContentFile } from '../../content.ts'
 import { decodeFileName, encodeFileName } from '../../file-name.ts'
-import type { NameTarget } from '../../name-resolution.ts'
 import type { CidText } from '../../pin.ts'
 import type { AddedOutput, AddOptions, AddSource, BlockRef, ResolveOptions, UploadPart } from '../../ports.ts'
 import type { AbortOptions, ChangeOptions } from '../../runtime.ts'

@@ -1,9 +1,8 @@
 /** Which versions a name keeps (docs/reference/retention.md). Peers apply this rule, and clients explain it. */
 
-import type { PinRequest } from './accounts.ts'
-import { ClusterError } from './errors.ts'
-import { isIncompleteVersion, PinKey, pinMarks } from './pin-kinds.ts'
-import { type Term, termsOf } from './versions.ts'
+import type { PinRequest } from '@cluster/interface'
+import { ClusterError, isIncompleteVersion, PinKey, pinMarks } from '@cluster/interface'
+import { type Term, termsOf } from './dates.ts'
 
 const HOUR_MS = 3_600_000
 const dayOf = (date: number): number => Math.floor(date / (24 * HOUR_MS))

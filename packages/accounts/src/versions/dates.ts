@@ -1,7 +1,7 @@
 /** The dates of a name's versions. `createdAt` only orders them, since it never goes back after a wrong clock. */
 
-import type { PinRequest } from './accounts.ts'
-import { pinMarks } from './pin-kinds.ts'
+import type { PinRequest } from '@cluster/interface'
+import { pinMarks } from '@cluster/interface'
 
 type Dated = Pick<PinRequest, 'createdAt' | 'metadata'>
 

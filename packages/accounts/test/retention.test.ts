@@ -1,18 +1,15 @@
+import { PinKey, type RequestStatus } from '@cluster/interface'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { dateOf, lastRunOf, versionAt } from '../src/versions/dates.ts'
 import {
   assertReleasesNoMore,
   BACKUP_RETENTION,
-  dateOf,
   keptTerms,
-  lastRunOf,
-  PinKey,
   parseRetention,
-  type RequestStatus,
   retentionOf,
   retentionText,
-  versionAt,
-} from '../src/index.ts'
+} from '../src/versions/retention.ts'
 
 const DAY = 86_400_000
 const START = Date.UTC(2026, 0, 1, 3)

@@ -1,5 +1,4 @@
-import { type Account, QUOTA_NAMES, REQUEST_STATUSES } from './accounts.ts'
-import { escapeControls } from './escape-controls.ts'
+import { type Account, escapeControls, QUOTA_NAMES, REQUEST_STATUSES } from '@cluster/interface'
 
 export type Cell = string | number | undefined
 

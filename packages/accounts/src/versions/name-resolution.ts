@@ -1,21 +1,11 @@
 /** Which content a name stands for (docs/reference/ctl.md#names-in-commands). Peers and clients share this rule. */
 
-import type { PinRequest } from './accounts.ts'
-import type { SizedPin } from './pin.ts'
-import { PinKey, pinMarks, wordsOf } from './pin-kinds.ts'
-import { isUnsetTime, millisOf } from './time.ts'
-import { dateOf } from './versions.ts'
+import type { PinRequest, SizedPin } from '@cluster/interface'
+import { isUnsetTime, millisOf, PinKey, pinMarks, wordsOf } from '@cluster/interface'
+import { dateOf } from './dates.ts'
 
 /** Each part of a path that may be a name takes a lookup. */
 const SLASHES_MAX = 8
-
-/** What a name stands for. */
-export interface NameTarget extends Pick<PinRequest, 'name' | 'cid'> {
-  /** When the content got the name, in Unix milliseconds. 0 if that is not known. */
-  readonly addedAt: number
-  /** Whether the name is that of a named pin. A newer pin with the name takes precedence over its versions. */
-  readonly hasVersions: boolean
-}
 
 /** A pin with a name. Versions and the pins of accounts are requests. An administrator's other pins are in the pinset. */
 export type NameHolder = Pick<PinRequest, 'cid'> & {
