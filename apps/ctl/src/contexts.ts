@@ -1,7 +1,8 @@
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { homeFolder } from '@cluster/cli'
-import { decodeLossy, decodeText, errorText } from '@cluster/interface'
+import { errorText } from '@cluster/interface'
+import { decodeLossy, decodeText } from '@cluster/runtime/text'
 import { ClientError } from './client-error.ts'
 
 /** The global flags that a context stores, with their types. */

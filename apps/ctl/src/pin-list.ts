@@ -1,13 +1,7 @@
-import {
-  type BulkOptions,
-  errorText,
-  isCompleteCid,
-  type PinOptions,
-  type RestoredPin,
-  Utf8Stream,
-} from '@cluster/interface'
+import { type BulkOptions, errorText, isCompleteCid, type PinOptions, type RestoredPin } from '@cluster/interface'
 import { type BulkPathChange, type RestClient, RestError } from '@cluster/rest-api/client'
 import { openRereadable } from '@cluster/runtime/rereadable'
+import { Utf8Stream } from '@cluster/runtime/text'
 import { pathArgument } from './arguments.ts'
 import { ClientError } from './client-error.ts'
 import type { Session } from './commands/base-command.ts'

@@ -9,9 +9,10 @@ import {
   walk,
   withoutSlash,
 } from '@cluster/importer/disk'
-import { type AddSource, errorText, publicUrl } from '@cluster/interface'
+import { type AddSource, errorText } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { get } from '@cluster/runtime/http'
+import { publicUrl } from '@cluster/runtime/text'
 import { ClientError } from './client-error.ts'
 import { escapeForTerminal } from './format/escape.ts'
 import { checkStandardInput } from './standard-input.ts'

@@ -1,7 +1,8 @@
 /** The arguments of the `denylist` commands. */
 
 import { pipeline } from 'node:stream'
-import { errorText, publicUrl, takedownPathInUrl } from '@cluster/interface'
+import { errorText, takedownPathInUrl } from '@cluster/interface'
+import { publicUrl } from '@cluster/runtime/text'
 import { filePathArgument, requiredArgument } from './arguments.ts'
 import { ClientError } from './client-error.ts'
 import { quoted } from './pin-names.ts'

@@ -1,4 +1,4 @@
-import { CID_BASES, parseCid } from '@cluster/interface/forms'
+import { CID_BASES, parseCid } from '@cluster/runtime/forms'
 import { describe, expect, it } from 'vitest'
 import { cidArgument, expireArgument, metadataArgument, modeArgument, pathArgument } from '../src/arguments.ts'
 import { peerArgument } from '../src/peer-arguments.ts'

@@ -1,7 +1,7 @@
 import { listingOf } from '@cluster/exporter'
 import { createImporter } from '@cluster/importer'
 import type { AddSource, CidText } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { parseCid } from '@cluster/runtime/forms'
 import { expect, it } from 'vitest'
 import { openFolder } from '../src/add/edit.ts'
 

@@ -1,5 +1,5 @@
 import { type Pin, PinType, pinOf } from '@cluster/interface'
-import { cidFromBytes } from '@cluster/interface/forms'
+import { cidFromBytes } from '@cluster/runtime/forms'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { pinText } from '../src/format/text.ts'

@@ -14,8 +14,8 @@ import {
   withRequesters,
 } from '@cluster/interface'
 import { ROUTES } from '@cluster/interface/api'
-import { cidFromBytes } from '@cluster/interface/forms'
 import { withTrailer } from '@cluster/runtime/backup'
+import { cidFromBytes } from '@cluster/runtime/forms'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { escapeStrings } from '../src/format/escape.ts'
 import { pinText } from '../src/format/text.ts'

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { type HistoryEntry, pinOf } from '@cluster/interface'
-import { cidFromBytes } from '@cluster/interface/forms'
+import { cidFromBytes } from '@cluster/runtime/forms'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'

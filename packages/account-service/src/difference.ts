@@ -2,9 +2,9 @@
 
 import { decodePbNode, hasKnownHash, keyOf, walkDag } from '@cluster/connector-kit'
 import type { CidText } from '@cluster/interface'
-import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { FingerprintSet } from '@cluster/runtime/fingerprints'
+import { cidFromBytes, isIdentity, parseCid } from '@cluster/runtime/forms'
 import * as dagPb from '@ipld/dag-pb'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'

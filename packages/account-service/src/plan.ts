@@ -19,8 +19,8 @@ import {
   type WantedPin,
   withoutNamedPins,
 } from '@cluster/interface'
-import { multiaddrFromBytes, multiaddrToBytes } from '@cluster/interface/forms'
 import { assertIsContent, isPast, recordOfClaim } from '@cluster/peer-kit'
+import { multiaddrFromBytes, multiaddrToBytes } from '@cluster/runtime/forms'
 import type { AccountDeps } from './deps.ts'
 
 /** Every peer stores and indexes a request, whatever the size of its content. */

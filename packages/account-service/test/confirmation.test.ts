@@ -1,4 +1,4 @@
-import { parseCid } from '@cluster/interface/forms'
+import { parseCid } from '@cluster/runtime/forms'
 import { cidOf } from '@cluster/testkit'
 import { until } from '@cluster/testkit/harness'
 import * as dagPb from '@ipld/dag-pb'

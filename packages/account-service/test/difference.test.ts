@@ -1,7 +1,7 @@
 import { createImporter } from '@cluster/importer'
 import type { AddSource } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import { leaf, put, blocks as stored } from '@cluster/replica/harness'
+import { parseCid } from '@cluster/runtime/forms'
 import { file, upload } from '@cluster/testkit'
 import * as dagPb from '@ipld/dag-pb'
 import * as fc from 'fast-check'

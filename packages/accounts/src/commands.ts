@@ -1,5 +1,5 @@
 import type { ErrorCode, ErrorData } from '@cluster/interface'
-import { cidToBytes, multiaddrToBytes, peerToBytes } from '@cluster/interface/forms'
+import { cidToBytes, multiaddrToBytes, peerToBytes } from '@cluster/runtime/forms'
 import * as z from 'zod'
 import {
   accountName,

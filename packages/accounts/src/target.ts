@@ -1,5 +1,5 @@
 import { ADMIN_ACCOUNT, type Pin, PinType } from '@cluster/interface'
-import { cidFromBytes, parseCid } from '@cluster/interface/forms'
+import { cidFromBytes, parseCid } from '@cluster/runtime/forms'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'

@@ -1,5 +1,5 @@
 import { type BlockKey, keyOf } from '@cluster/connector-kit'
-import { isIdentity } from '@cluster/interface/forms'
+import { isIdentity } from '@cluster/runtime/forms'
 import { MESSAGE_BYTES, type Message, type Want } from './message.ts'
 import type { Send } from './streams.ts'
 

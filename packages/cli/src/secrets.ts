@@ -1,5 +1,6 @@
 import { closeSync, openSync, readSync } from 'node:fs'
-import { decodeText, errorText } from '@cluster/interface'
+import { errorText } from '@cluster/interface'
+import { decodeText } from '@cluster/runtime/text'
 import { UsageError } from './usage-error.ts'
 
 /**

@@ -1,6 +1,6 @@
 /** Decodes blocks. Unlike the libraries, these functions return only links that can be formatted in linear time. */
 
-import { checkedCid, parseCid } from '@cluster/interface/forms'
+import { checkedCid, parseCid } from '@cluster/runtime/forms'
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagPb from '@ipld/dag-pb'
 import { CID } from 'multiformats/cid'

@@ -1,4 +1,4 @@
-import { isIdentity } from '@cluster/interface/forms'
+import { isIdentity } from '@cluster/runtime/forms'
 import * as dagPb from '@ipld/dag-pb'
 import { varint } from 'multiformats'
 import { type BlockDisk, inspect } from './block-disk.ts'

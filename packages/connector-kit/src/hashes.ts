@@ -1,6 +1,6 @@
 import { createHash, hash } from 'node:crypto'
 import { ClusterError } from '@cluster/interface'
-import { isIdentity } from '@cluster/interface/forms'
+import { isIdentity } from '@cluster/runtime/forms'
 import { blake2b, blake2s } from '@noble/hashes/blake2.js'
 import { blake3 } from '@noble/hashes/blake3.js'
 import { keccak_224, keccak_256, keccak_384, keccak_512 } from '@noble/hashes/sha3.js'

@@ -1,5 +1,5 @@
 import { ClusterError } from '@cluster/interface'
-import { checkedCid, isIdentity } from '@cluster/interface/forms'
+import { checkedCid, isIdentity } from '@cluster/runtime/forms'
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagPb from '@ipld/dag-pb'
 import { varint } from 'multiformats'

@@ -1,6 +1,6 @@
 import type { BlockRun, ReadAhead, ReadAheadBuffer } from '@cluster/interface'
-import { decodeCid, isIdentity } from '@cluster/interface/forms'
 import { borrowBuffers, releaseBuffer } from '@cluster/runtime/buffers'
+import { decodeCid, isIdentity } from '@cluster/runtime/forms'
 import type { CID } from 'multiformats/cid'
 import { INLINE_DEPTH_MAX } from './links.ts'
 

@@ -1,5 +1,5 @@
 import { type CidText, ClusterError, isPathNamespace } from '@cluster/interface'
-import { canonicalCid } from '@cluster/interface/forms'
+import { canonicalCid } from '@cluster/runtime/forms'
 
 /**
  * Parses a content path: `/ipfs/…`, `/ipns/…`, `/ipld/…`, or a bare CID, which means `/ipfs/CID`. If nothing follows

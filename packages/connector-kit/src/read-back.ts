@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto'
 import { errorText, type Pin, type ReadBack, type ReadBackOptions } from '@cluster/interface'
-import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
+import { cidFromBytes, isIdentity, parseCid } from '@cluster/runtime/forms'
 import type { CID } from 'multiformats/cid'
 import { type BlockDisk, type BlockFault, inspect } from './block-disk.ts'
 import { DamagedPaths } from './damaged-paths.ts'

@@ -1,5 +1,5 @@
 import { plainPath, rootOf } from '@cluster/connector-kit'
-import { canonicalCid } from '@cluster/interface/forms'
+import { canonicalCid } from '@cluster/runtime/forms'
 import { describe, expect, it } from 'vitest'
 
 const V0 = 'QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn'

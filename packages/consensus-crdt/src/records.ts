@@ -1,7 +1,7 @@
 import { bytesOfKey, type Change, keyOfBytes, type Write } from '@cluster/crdt'
 import type { BatchedWrite, Pin, PinWrite } from '@cluster/interface'
-import { cidFromBytes, cidToBytes } from '@cluster/interface/forms'
 import { decodePinRecord, encodePinRecord } from '@cluster/pinset'
+import { cidFromBytes, cidToBytes } from '@cluster/runtime/forms'
 
 /** Encodes a pin or unpin as Go does. Throws if a CID, peer ID or multiaddress is invalid. */
 export const writeOf = ({ type, pin }: BatchedWrite, operation?: string): Write => ({

@@ -11,8 +11,8 @@ import {
   type SyncStatus,
   type Timer,
 } from '@cluster/interface'
-import { cidFromBytes } from '@cluster/interface/forms'
 import { unlessAborted } from '@cluster/runtime'
+import { cidFromBytes } from '@cluster/runtime/forms'
 
 /** A starting peer that is not synced begins to serve after this long without progress, as it would in a partition. */
 const STALL_MS = 10_000

@@ -143,7 +143,7 @@ try {
     )
   }
   // Measure a baseline for comparison: plain LevelDB writing the same records in the same order.
-  const { cidToBytes } = await import('@cluster/interface/forms')
+  const { cidToBytes } = await import('@cluster/runtime/forms')
   const rawStores = levelStores(join(root, 'raw'))
   await (await rawStores.open()).close()
   const raw = await rawStores.create()

@@ -1,4 +1,4 @@
-export { formatBytes as bytes } from '@cluster/interface'
+export { formatBytes as bytes } from '@cluster/runtime/text'
 
 export const number = (value: number): string => value.toLocaleString('en')
 

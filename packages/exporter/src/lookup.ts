@@ -2,7 +2,7 @@
 // which takes milliseconds for each file of a large directory.
 
 import { unixFsOf } from '@cluster/connector-kit'
-import { decodeCid } from '@cluster/interface/forms'
+import { decodeCid } from '@cluster/runtime/forms'
 import { murmur3128 } from '@multiformats/murmur3'
 import type { UnixFS } from 'ipfs-unixfs'
 import type { CID } from 'multiformats/cid'

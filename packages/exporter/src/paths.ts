@@ -1,6 +1,6 @@
 import { type Document, documentDecoderOf } from '@cluster/connector-kit'
 import { type AbortOptions, badRequest, ClusterError, errorText } from '@cluster/interface'
-import { decodeCid, parseCid } from '@cluster/interface/forms'
+import { decodeCid, parseCid } from '@cluster/runtime/forms'
 import * as dagPb from '@ipld/dag-pb'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'

@@ -1,7 +1,7 @@
 import { createImporter, joinFiles } from '@cluster/importer'
 import { file, upload } from '@cluster/importer/harness'
 import type { DagLink } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { parseCid } from '@cluster/runtime/forms'
 import * as fc from 'fast-check'
 import * as raw from 'multiformats/codecs/raw'
 import { expect, it } from 'vitest'

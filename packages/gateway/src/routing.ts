@@ -12,7 +12,7 @@ import {
   type SiteAddress,
   type SiteDetails,
 } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { parseCid } from '@cluster/runtime/forms'
 import { base36 } from 'multiformats/bases/base36'
 import type { CID } from 'multiformats/cid'
 import { type Answer, redirect, refusal, withHeaders } from './answer.ts'

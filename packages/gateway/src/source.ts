@@ -6,7 +6,7 @@ import {
   type Denylist,
   type GatewaySource,
 } from '@cluster/interface'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { isIdentity, parseCid } from '@cluster/runtime/forms'
 import type { GatewayConfig } from './section.ts'
 
 /** Blocks that a gateway may serve to anyone, such as a `Map` from CIDs to bytes. */

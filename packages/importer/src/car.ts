@@ -1,5 +1,5 @@
 import { type AddedOutput, type CidText, ClusterError, errorText } from '@cluster/interface'
-import { checkedCid } from '@cluster/interface/forms'
+import { checkedCid } from '@cluster/runtime/forms'
 import { asyncIterableReader, createDecoder } from '@ipld/car/decoder'
 import { decode } from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'

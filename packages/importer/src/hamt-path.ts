@@ -1,7 +1,7 @@
 /** Opens a stored HAMT only as far as a change of one name needs it. */
 
 import { type CidText, type DagLink, decodeFileName } from '@cluster/interface'
-import { cidFromBytes, parseCid } from '@cluster/interface/forms'
+import { cidFromBytes, parseCid } from '@cluster/runtime/forms'
 import { reader } from 'protons-runtime'
 import { FANOUT, hashOf, MURMUR3_64 } from './hamt.ts'
 import { DAG_PB } from './nodes.ts'

@@ -7,7 +7,7 @@ import {
   encodeFileName,
   LEVELS_MAX,
 } from '@cluster/interface'
-import { cidFromBytes, cidToBytes } from '@cluster/interface/forms'
+import { cidFromBytes, cidToBytes } from '@cluster/runtime/forms'
 import type { Chunker } from './chunkers.ts'
 import { DirectoryTree } from './directory-tree.ts'
 import { balanced, trickle } from './file-layout.ts'

@@ -1,5 +1,5 @@
 import { type AddOptions, type AddSource, addOptionsOf, type CidText, ClusterError } from '@cluster/interface'
-import { cidFromBytes } from '@cluster/interface/forms'
+import { cidFromBytes } from '@cluster/runtime/forms'
 import { parseChunker } from './chunkers.ts'
 import { hasherNamed } from './hashers.ts'
 import { type ImportDeps, importSources } from './import.ts'

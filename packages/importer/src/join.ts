@@ -1,5 +1,5 @@
 import type { DagLink } from '@cluster/interface'
-import { cidFromBytes, parseCid } from '@cluster/interface/forms'
+import { cidFromBytes, parseCid } from '@cluster/runtime/forms'
 import { decode } from '@ipld/dag-pb'
 import type { CID } from 'multiformats/cid'
 import { balancedAbove, type Leaves } from './file-layout.ts'

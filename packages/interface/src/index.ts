@@ -112,13 +112,7 @@ export {
   type BackupAdmissions,
   type BackupTrailer,
   type BulkOptions,
-  backupTrailerOf,
-  isAccountLine,
-  isLaterInLog,
-  isPointInLog,
-  newerBackupWarnings,
   type PinsetBackup,
-  RESTART_ADVICE,
   type RestoreOptions,
 } from './backup.ts'
 export {
@@ -191,7 +185,6 @@ export {
 export { escapeControls, escapeForTerminal } from './escape-controls.ts'
 export { FACTORS_SYNTAX, type Factors, FEWER_COPIES, formatFactors, parseFactors } from './factors.ts'
 export { decodeFileName, encodeFileName } from './file-name.ts'
-export { formatBytes } from './format-bytes.ts'
 export type {
   BlockReader,
   Denylist,
@@ -216,11 +209,9 @@ export {
   isInvitationId,
   type LocalInvitations,
 } from './invitation.ts'
-export { jsonLines } from './json-lines.ts'
 export { isObject } from './json-object.ts'
 export { rejectUnknownPinOptions } from './known-options.ts'
 export { announceListenAddresses, isAmong, selfDialGater } from './listening.ts'
-export { ObjectReader, type ReadObject } from './object-reader.ts'
 export type {
   ClusterOverview,
   Condition,
@@ -253,7 +244,6 @@ export type {
   StateAge,
   SyncStatus,
 } from './peer-status.ts'
-export { decodePercent } from './percent.ts'
 export {
   type CidText,
   defaultPinOptions,
@@ -345,7 +335,6 @@ export type {
 } from './ports.ts'
 export { privacyOf } from './privacy.ts'
 export { PINSET_BACKUP, PUBLIC_BACKUPS } from './public-backups.ts'
-export { HIDDEN_VALUE, publicUrl } from './public-url.ts'
 export type { BlockRun, PullRequest, ReadAhead, ReadAheadBuffer } from './pull.ts'
 export { replicationStatusOf, successorOf, withSuccessor } from './replacement.ts'
 export {
@@ -393,7 +382,6 @@ export {
   type StatusFilter,
   TrackerStatus,
 } from './status.ts'
-export { decodeLossy, decodeText, notUtf8, Utf8Stream } from './text.ts'
 export { formatExpiry, formatTime, isUnsetTime, millisOf, nanosOf, parseTime, parseTypedTime } from './time.ts'
 export { jsonReplacer, withToJson } from './to-json.ts'
 export { normalized } from './unicode.ts'

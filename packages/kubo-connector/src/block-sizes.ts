@@ -1,6 +1,6 @@
 import type { CidText } from '@cluster/interface'
-import { cidFromBytes, parseCid } from '@cluster/interface/forms'
 import { unlessAborted } from '@cluster/runtime'
+import { cidFromBytes, parseCid } from '@cluster/runtime/forms'
 import * as raw from 'multiformats/codecs/raw'
 import * as z from 'zod'
 import type { KuboRpc } from './rpc.ts'

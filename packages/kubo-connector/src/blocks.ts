@@ -1,7 +1,7 @@
 import { type Block, type BlockPutOptions, type CidText, ClusterError } from '@cluster/interface'
-import { cidToBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline, untilAborted, yieldToEventLoop } from '@cluster/runtime'
 import { Loans } from '@cluster/runtime/buffers'
+import { cidToBytes, isIdentity, parseCid } from '@cluster/runtime/forms'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { dagImport, FIRST_PART, FOOT, multipartOf, NEXT_PART } from './dag-import.ts'

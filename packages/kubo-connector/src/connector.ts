@@ -37,9 +37,9 @@ import {
   type ResolvedName,
   type UnpinOptions,
 } from '@cluster/interface'
-import { canonicalCid, parseCid } from '@cluster/interface/forms'
 import { type Batches, type Deadline, silentLogger, systemClock } from '@cluster/runtime'
 import { measureDisk } from '@cluster/runtime/files'
+import { canonicalCid, parseCid } from '@cluster/runtime/forms'
 import { inParallel } from '@cluster/runtime/parallel'
 import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'

@@ -1,6 +1,6 @@
 import type { BlockDisk, ReadFailure } from '@cluster/connector-kit'
 import { type BlockRun, type CidText, ClusterError, isClusterError } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { parseCid } from '@cluster/runtime/forms'
 import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
 import { fileOf, readBlockFiles } from './block-files.ts'

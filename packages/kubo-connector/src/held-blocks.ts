@@ -1,7 +1,7 @@
 import { keyOf, linksOf, splitForDecoding } from '@cluster/connector-kit'
 import type { Block, CidText } from '@cluster/interface'
-import { cidFromBytes, parseCid } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { cidFromBytes, parseCid } from '@cluster/runtime/forms'
 import * as dagCbor from '@ipld/dag-cbor'
 import type { CID } from 'multiformats/cid'
 

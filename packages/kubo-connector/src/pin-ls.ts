@@ -1,6 +1,6 @@
 import { type CidText, ClusterError, IpfsPinStatus } from '@cluster/interface'
-import { canonicalCid } from '@cluster/interface/forms'
 import { Batches, unlessAborted } from '@cluster/runtime'
+import { canonicalCid } from '@cluster/runtime/forms'
 import * as z from 'zod'
 import { isNotPinned, notPinnedIn } from './names.ts'
 import type { KuboRpc } from './rpc.ts'

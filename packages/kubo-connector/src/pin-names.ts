@@ -1,6 +1,6 @@
 import { type AbortOptions, type CidText, IpfsPinStatus, type PinOwner } from '@cluster/interface'
-import { canonicalCid } from '@cluster/interface/forms'
 import { Stopwatch, unlessAborted } from '@cluster/runtime'
+import { canonicalCid } from '@cluster/runtime/forms'
 import * as z from 'zod'
 import { isNotPinned, NAME, ownerNamed, replacedDirectName } from './names.ts'
 import { pinLsCid } from './pin-ls.ts'

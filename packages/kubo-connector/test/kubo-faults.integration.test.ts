@@ -1,7 +1,7 @@
 import { node, rawBlock, stream } from '@cluster/connector-kit/testing'
 import { type Block, type Clock, IpfsPinStatus, type PinProgress, pinOf } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
+import { parseCid } from '@cluster/runtime/forms'
 import { eventually, FakeKubo, MemoryLogger, settle, systemClock, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 

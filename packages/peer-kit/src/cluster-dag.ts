@@ -1,6 +1,6 @@
 import { type AbortOptions, type CidText, type Pin, PinType, type StateReader } from '@cluster/interface'
-import { cidFromBytes } from '@cluster/interface/forms'
 import { hasNeeds } from '@cluster/pinset'
+import { cidFromBytes } from '@cluster/runtime/forms'
 import { decode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import type { IpfsPort } from './ipfs/index.ts'

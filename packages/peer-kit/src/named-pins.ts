@@ -19,7 +19,7 @@ import {
   type StateReader,
   withNamedPins,
 } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
+import { cidToBytes } from '@cluster/runtime/forms'
 import { laterExpiry } from './merged-options.ts'
 import { isRequested, ownPins } from './own-pins.ts'
 

@@ -1,6 +1,6 @@
 import { decodePbNode } from '@cluster/connector-kit'
 import type { CidText } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { parseCid } from '@cluster/runtime/forms'
 import * as dagPb from '@ipld/dag-pb'
 import * as raw from 'multiformats/codecs/raw'
 

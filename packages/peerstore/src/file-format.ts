@@ -1,4 +1,5 @@
-import { addressTypoHint, decodeLossy, errorText, type MultiaddrText, notUtf8, type PeerId } from '@cluster/interface'
+import { addressTypoHint, errorText, type MultiaddrText, type PeerId } from '@cluster/interface'
+import { decodeLossy, notUtf8 } from '@cluster/runtime/text'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 
@@ -10,7 +11,7 @@ export interface PeerAddress {
 
 /**
  * Returns the canonical form of a peer id that libp2p can dial. Throws if the id is not derived from a key. This
- * catches more typos than `parsePeerId` in `@cluster/interface/forms`, which accepts any multihash, as Go does.
+ * catches more typos than `parsePeerId` in `@cluster/runtime/forms`, which accepts any multihash, as Go does.
  */
 export const dialablePeerId = (text: string): PeerId => {
   try {

@@ -1,5 +1,5 @@
 import { finderOf, type PinCriteria } from '@cluster/interface'
-import { cidFromBytes } from '@cluster/interface/forms'
+import { cidFromBytes } from '@cluster/runtime/forms'
 import {
   EMPTY,
   FIRST_SECOND,

@@ -1,5 +1,5 @@
 import { ClusterError, errorText } from '@cluster/interface'
-import { cidFromBytes } from '@cluster/interface/forms'
+import { cidFromBytes } from '@cluster/runtime/forms'
 import type { AbstractIteratorOptions } from 'abstract-level'
 import type * as z from 'zod'
 import { CidSet } from './cid-set.ts'

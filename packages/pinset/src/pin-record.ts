@@ -6,7 +6,7 @@ import {
   multiaddrToBytes,
   peerFromBytes,
   peerToBytes,
-} from '@cluster/interface/forms'
+} from '@cluster/runtime/forms'
 import { writeVarint64 } from '@cluster/runtime/protobuf'
 import { type Reader, reader, type Writer, writer } from 'protons-runtime'
 

@@ -16,8 +16,8 @@ import {
   type StateJournal,
   type StateListener,
 } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { cidToBytes } from '@cluster/runtime/forms'
 import { CidSet } from './cid-set.ts'
 import { DamageWatch } from './damage-watch.ts'
 import { Digests } from './digest.ts'

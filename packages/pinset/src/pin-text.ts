@@ -1,16 +1,8 @@
 // biome-ignore-all lint/style/noRestrictedImports: reads exports
 
-import {
-  backupTrailerOf,
-  ClusterError,
-  errorText,
-  isAccountLine,
-  ObjectReader,
-  ownPinOf,
-  type Pin,
-  type ReadObject,
-  storedPinJson,
-} from '@cluster/interface'
+import { ClusterError, errorText, ownPinOf, type Pin, storedPinJson } from '@cluster/interface'
+import { backupTrailerOf, isAccountLine } from '@cluster/runtime/backup-format'
+import { ObjectReader, type ReadObject } from '@cluster/runtime/text'
 import { decodePinRecord, encodePinRecord } from './pin-record.ts'
 import { parsePinLine, pinFromJson } from './read-pin-json.ts'
 

@@ -1,5 +1,5 @@
 import type { Pin, PinWrite } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
+import { cidToBytes } from '@cluster/runtime/forms'
 import { asStored, encodePinRecord } from './pin-record.ts'
 
 export interface PinChange {

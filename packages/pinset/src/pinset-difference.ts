@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { ClusterError, type Pin } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
+import { cidToBytes } from '@cluster/runtime/forms'
 import { isPart, needsOf } from './part-needs.ts'
 
 /** A pin that differs between two pinsets, or is missing from one of them. */

@@ -1,5 +1,5 @@
 import type { PinsetView } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
+import { cidToBytes } from '@cluster/runtime/forms'
 import { META_KEY, readMeta, readRecords } from './pin-level.ts'
 import { decodePinRecord } from './pin-record.ts'
 import { ALL_ROWS, rowKey, rowValue, scanRows } from './rows.ts'

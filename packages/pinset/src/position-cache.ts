@@ -1,5 +1,5 @@
 import type { ListOptions } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
+import { cidToBytes } from '@cluster/runtime/forms'
 import { keyAfter, META_KEY } from './pin-level.ts'
 import type { Level } from './stores.ts'
 

@@ -1,5 +1,5 @@
 import { type CidText, cidIn, cidTypoHint, pinReader } from '@cluster/interface'
-import { canonicalCid, multiaddrToBytes, parsePeerId } from '@cluster/interface/forms'
+import { canonicalCid, multiaddrToBytes, parsePeerId } from '@cluster/runtime/forms'
 
 /** Reads pins as `state export` and `storedPinJson` write them (docs/internals/go/cluster.md#pins-as-json). */
 

@@ -1,6 +1,6 @@
 import { pinOf } from '@cluster/interface'
-import { cidFromBytes } from '@cluster/interface/forms'
 import { silentLogger } from '@cluster/runtime'
+import { cidFromBytes } from '@cluster/runtime/forms'
 import { VirtualClock } from '@cluster/testkit'
 import { MemoryLevel } from 'memory-level'
 import { describe, expect, it, vi } from 'vitest'

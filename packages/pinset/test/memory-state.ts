@@ -1,5 +1,5 @@
 import type { CidText, ListOptions, Pin, Pinset, PinsetView, StateChange } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
+import { cidToBytes } from '@cluster/runtime/forms'
 import { encodePinRecord } from '../src/pin-record.ts'
 
 /** Compares CIDs in byte order, as the real pinset does. */

@@ -1,5 +1,5 @@
 import { type Pin, pinOf, storedPinJson } from '@cluster/interface'
-import { cidFromBytes } from '@cluster/interface/forms'
+import { cidFromBytes } from '@cluster/runtime/forms'
 import { describe, expect, test } from 'vitest'
 import { asStored, decodePinRecord, encodePinRecord } from '../src/pin-record.ts'
 import { pinFromJson } from '../src/read-pin-json.ts'

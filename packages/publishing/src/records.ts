@@ -21,7 +21,6 @@ import {
   type RECORD_KINDS,
   type StateReader,
 } from '@cluster/interface'
-import { cidFromBytes } from '@cluster/interface/forms'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import {
   assertWritable,
@@ -34,6 +33,7 @@ import {
   readModifyWrite,
   type Writes,
 } from '@cluster/peer-kit'
+import { cidFromBytes } from '@cluster/runtime/forms'
 
 type Kind = (typeof RECORD_KINDS)[number]
 type Fields = Readonly<Record<string, string>>

@@ -1,7 +1,7 @@
 import { createCipheriv, hash } from 'node:crypto'
 import { createImporter, importCar, verifyBlock } from '@cluster/importer'
 import type { AddedOutput, CidText, ClusterApi, UploadPart } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { parseCid } from '@cluster/runtime/forms'
 import { FAKE_PEER_ID } from '@cluster/testkit'
 import { fakeApi } from './server-for-test.ts'
 

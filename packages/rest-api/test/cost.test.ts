@@ -2,7 +2,7 @@ import { Readable } from 'node:stream'
 import { parseRetention } from '@cluster/accounts/versions'
 import { addressTypoHint, finderOf, parseDuration, parseTypedTime } from '@cluster/interface'
 import { ROUTES, TAR_BODY_BYTES_MAX } from '@cluster/interface/api'
-import { canonicalCid, cidFromBytes, parseMultiaddr, parsePeerId } from '@cluster/interface/forms'
+import { canonicalCid, cidFromBytes, parseMultiaddr, parsePeerId } from '@cluster/runtime/forms'
 import {
   type CostCase,
   checkCost,

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import type { UploadPart } from '@cluster/interface'
-import { cidFromBytes } from '@cluster/interface/forms'
+import { cidFromBytes } from '@cluster/runtime/forms'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseUploadParts } from '../src/add/upload-parts.ts'

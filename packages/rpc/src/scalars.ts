@@ -1,4 +1,5 @@
 import type { CidText, MultiaddrText, PeerId, UnixNanos } from '@cluster/interface'
+import { bytesView, type Codec, compactTime, mapped, nullable } from '@cluster/msgpack'
 import {
   cidFromBytes,
   cidToBytes,
@@ -6,8 +7,7 @@ import {
   multiaddrToBytes,
   peerFromBytes,
   peerToBytes,
-} from '@cluster/interface/forms'
-import { bytesView, type Codec, compactTime, mapped, nullable } from '@cluster/msgpack'
+} from '@cluster/runtime/forms'
 
 /**
  * Codecs for peer ids, CIDs, multiaddresses and times. They are binary on the wire (docs/internals/go/rpc.md#types) and strings

@@ -4,12 +4,12 @@ import {
   BACKUP_FORMAT,
   BACKUP_FORMAT_WITH_ACCOUNTS,
   type BackupTrailer,
-  backupTrailerOf,
   ClusterError,
   errorText,
-  Utf8Stream,
 } from '@cluster/interface'
+import { backupTrailerOf } from './backup-format.ts'
 import { writeStream } from './files.ts'
+import { Utf8Stream } from './text/decode.ts'
 
 export { isBackupText } from './backup-text.ts'
 

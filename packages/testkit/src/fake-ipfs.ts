@@ -17,7 +17,7 @@ import {
   type ReadBackOptions,
   type RepoStat,
 } from '@cluster/interface'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { isIdentity, parseCid } from '@cluster/runtime/forms'
 
 /** An in-memory fake of an IPFS daemon, with fault injection. */
 export class FakeIpfs implements IpfsConnector {

@@ -1,4 +1,4 @@
-import { parseCid } from '@cluster/interface/forms'
+import { parseCid } from '@cluster/runtime/forms'
 import { Kubo } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { ADMIN, adminOf, newAccount, WITH_ADMIN } from '../src/accounts.ts'

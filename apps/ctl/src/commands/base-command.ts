@@ -1,5 +1,5 @@
 import { Flags, GoCommand } from '@cluster/cli'
-import { ERRORS, type ErrorCode, errorText, peerIdsIn, peerLabels, publicUrl, TOKEN_PREFIX } from '@cluster/interface'
+import { ERRORS, type ErrorCode, errorText, peerIdsIn, peerLabels, TOKEN_PREFIX } from '@cluster/interface'
 import {
   createClient,
   createNodeTransport,
@@ -8,6 +8,7 @@ import {
   RestError,
   type WhoAmI,
 } from '@cluster/rest-api/client'
+import { publicUrl } from '@cluster/runtime/text'
 import type { Interfaces } from '@oclif/core'
 import { ClientError, DownloadError, EXIT, SilentExit } from '../client-error.ts'
 import { Contexts, DEFAULT_CONTEXT } from '../contexts.ts'

@@ -1,6 +1,7 @@
 import { Args, Flags } from '@cluster/cli'
-import { type BackupTrailer, errorText, newerBackupWarnings, type RestoreOptions } from '@cluster/interface'
+import { type BackupTrailer, errorText, type RestoreOptions } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
+import { newerBackupWarnings } from '@cluster/runtime/backup-format'
 import type { Rereadable } from '@cluster/runtime/rereadable'
 import { ClientError } from '../client-error.ts'
 import { type Confirm, terminalConfirm } from '../confirm.ts'

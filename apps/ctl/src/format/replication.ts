@@ -2,11 +2,11 @@ import {
   type DefaultReplication,
   type ExistingPins,
   type Factors,
-  formatBytes,
   formatFactors,
   type PeerReplication,
   type ReplicationPlan,
 } from '@cluster/interface'
+import { formatBytes } from '@cluster/runtime/text'
 import { countOf } from './human.ts'
 
 const nameOf = ({ peer, peername }: PeerReplication): string => peername || peer

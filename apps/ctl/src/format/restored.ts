@@ -1,4 +1,5 @@
-import { ADMIN_ACCOUNT, type BackupTrailer, RESTART_ADVICE, type RestoredPin } from '@cluster/interface'
+import { ADMIN_ACCOUNT, type BackupTrailer, type RestoredPin } from '@cluster/interface'
+import { RESTART_ADVICE } from '@cluster/runtime/backup-format'
 import { escapeForTerminal } from './escape.ts'
 import { countOf } from './human.ts'
 

@@ -1,5 +1,5 @@
 import { contentPath, isCommonCid } from '@cluster/interface'
-import { canonicalCid } from '@cluster/interface/forms'
+import { canonicalCid } from '@cluster/runtime/forms'
 import { cidArgument } from '../arguments.ts'
 
 /** Words that start as a CID does in one of the usual bases. Only these are decoded, because decoding is slow. */

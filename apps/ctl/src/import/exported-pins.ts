@@ -1,14 +1,8 @@
-import {
-  backupTrailerOf,
-  errorText,
-  isObject,
-  ObjectReader,
-  type Pin,
-  pinReader,
-  type ReadObject,
-} from '@cluster/interface'
-import { canonicalCid } from '@cluster/interface/forms'
+import { errorText, isObject, type Pin, pinReader } from '@cluster/interface'
 import type { Read } from '@cluster/pinset/import-plan'
+import { backupTrailerOf } from '@cluster/runtime/backup-format'
+import { canonicalCid } from '@cluster/runtime/forms'
+import { ObjectReader, type ReadObject } from '@cluster/runtime/text'
 import { cidArgument } from '../arguments.ts'
 import { peerArgument } from '../peer-arguments.ts'
 

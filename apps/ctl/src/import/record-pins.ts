@@ -1,5 +1,6 @@
-import { contentPath, errorText, isObject, notUtf8, type Pin } from '@cluster/interface'
+import { contentPath, errorText, isObject, type Pin } from '@cluster/interface'
 import type { Read } from '@cluster/pinset/import-plan'
+import { notUtf8 } from '@cluster/runtime/text'
 import { cidOf, cidsIn, isCidLike } from './cid-search.ts'
 import { textValues, toPin } from './exported-pins.ts'
 import type { Layout } from './layout.ts'

@@ -1,6 +1,7 @@
 import timers from 'node:timers/promises'
-import { errorText, publicUrl } from '@cluster/interface'
+import { errorText } from '@cluster/interface'
 import { createNodeTransport, parseHost, type TransportResponse } from '@cluster/rest-api/client'
+import { publicUrl } from '@cluster/runtime/text'
 import { ClientError } from '../client-error.ts'
 
 /** Idle timeout. Without it, a host that has disappeared would block the import forever. */

@@ -4,8 +4,9 @@ import { createReadStream } from 'node:fs'
 import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { StoredBackup } from '@cluster/core'
-import { type BackupTrailer, backupTrailerOf, isClusterError, type Logger } from '@cluster/interface'
+import { type BackupTrailer, isClusterError, type Logger } from '@cluster/interface'
 import { checkBackup } from '@cluster/runtime/backup'
+import { backupTrailerOf } from '@cluster/runtime/backup-format'
 import { fromDisk, isMissing } from '@cluster/runtime/files'
 
 /** The suffix of an empty file that marks the backup of a pinset that this peer has lost. */

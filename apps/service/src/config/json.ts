@@ -1,4 +1,5 @@
-import { decodeText, errorText, escapeAsGo } from '@cluster/interface'
+import { errorText, escapeAsGo } from '@cluster/interface'
+import { decodeText } from '@cluster/runtime/text'
 import { type JSONVisitor, printParseErrorCode, visit } from 'jsonc-parser'
 import { isObject, type Json, type JsonObject } from './walk.ts'
 

@@ -1,5 +1,5 @@
 import { closestMatch } from '@cluster/cli'
-import { HIDDEN_VALUE } from '@cluster/interface'
+import { HIDDEN_VALUE } from '@cluster/runtime/text'
 import type * as z from 'zod'
 import { publicJson } from './redact.ts'
 import { serviceSchema } from './schema.ts'

@@ -1,4 +1,4 @@
-import { HIDDEN_VALUE, publicUrl } from '@cluster/interface'
+import { HIDDEN_VALUE, publicUrl } from '@cluster/runtime/text'
 import type { Json } from './walk.ts'
 
 /** A JSON replacer that applies `publicUrl` to every string. */

@@ -1,5 +1,6 @@
-import { ClusterError, decodeLossy, errorText, formatGoDuration, publicUrl } from '@cluster/interface'
+import { ClusterError, errorText, formatGoDuration } from '@cluster/interface'
 import { type GetResponse, get } from '@cluster/runtime/http'
+import { decodeLossy, publicUrl } from '@cluster/runtime/text'
 
 /**
  * Timeout for fetching a remote configuration. It is short because the peer does not react to signals during the fetch.

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { HIDDEN_VALUE } from '@cluster/interface'
+import { HIDDEN_VALUE } from '@cluster/runtime/text'
 import * as z from 'zod'
 import type { Environment } from './environment.ts'
 import { formatJson } from './json.ts'

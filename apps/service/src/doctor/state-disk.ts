@@ -1,5 +1,5 @@
 import { diskSpaceOf } from '@cluster/core'
-import { formatBytes } from '@cluster/interface'
+import { formatBytes } from '@cluster/runtime/text'
 import { modeOf } from '../config/consensus.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { type Finding, fail, failed, pass, warn } from './finding.ts'

@@ -15,16 +15,9 @@ import {
   timeOfFile,
   witnessesOf,
 } from '@cluster/core'
-import {
-  type BackupTrailer,
-  type DataFolder,
-  escapeControls,
-  isClusterError,
-  type Logger,
-  newerBackupWarnings,
-  RESTART_ADVICE,
-} from '@cluster/interface'
+import { type BackupTrailer, type DataFolder, escapeControls, isClusterError, type Logger } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
+import { newerBackupWarnings, RESTART_ADVICE } from '@cluster/runtime/backup-format'
 import { storedBackups } from '../backup/files.ts'
 import { modeOf } from '../config/consensus.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'

@@ -1,5 +1,6 @@
 import { Readable, type Writable } from 'node:stream'
-import { errorText, newerBackupWarnings } from '@cluster/interface'
+import { errorText } from '@cluster/interface'
+import { newerBackupWarnings } from '@cluster/runtime/backup-format'
 import { openRereadable } from '@cluster/runtime/rereadable'
 import type { Session } from '../commands/base-command.ts'
 import { during } from '../failure.ts'

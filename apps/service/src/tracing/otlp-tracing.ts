@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { errorText, type LogFields, type Logger, publicUrl, type Tracing } from '@cluster/interface'
+import { errorText, type LogFields, type Logger, type Tracing } from '@cluster/interface'
 import { HttpClient } from '@cluster/runtime/http'
+import { publicUrl } from '@cluster/runtime/text'
 import {
   type Attributes,
   type Context,

@@ -1,5 +1,5 @@
 import { type AbortOptions, type CidText, ClusterError } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { parseCid } from '@cluster/runtime/forms'
 import type { AccountDeps } from '../deps.ts'
 
 /**

@@ -6,9 +6,9 @@
 import { entryOwners, isPrivate, namesWithHistory, queryRequests, scanHistory, targetOf } from '@cluster/accounts'
 import { plainPath } from '@cluster/connector-kit'
 import { type AbortOptions, ADMIN_ACCOUNT, type CidText, ClusterError, type Pin } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import { hasOwnMark, isMarked, isOnlyRequested, RAW, rootOwnersOf } from '@cluster/peer-kit'
 import { formerPin } from '@cluster/replica'
+import { parseCid } from '@cluster/runtime/forms'
 import { CID } from 'multiformats/cid'
 import type { AccountDeps } from '../deps.ts'
 

@@ -9,10 +9,10 @@ import {
   ClusterError,
   errorText,
 } from '@cluster/interface'
-import { isIdentity } from '@cluster/interface/forms'
 import { sizeFromRoot } from '@cluster/peer-kit'
 import { Deadline, unlessAborted } from '@cluster/runtime'
 import { Loans } from '@cluster/runtime/buffers'
+import { isIdentity } from '@cluster/runtime/forms'
 import type { CID } from 'multiformats/cid'
 import { checkedPin, recordOfPin, withoutPeers } from '../plan.ts'
 import type { AdminUpload, UploadOwner } from '../upload-owner.ts'

@@ -17,8 +17,8 @@ import {
   withNamedPins,
 } from '@cluster/interface'
 import { missingScope, type Operation, withRefusals } from '@cluster/interface/api'
-import { parseCid } from '@cluster/interface/forms'
 import { catchUpIfNew, ipfsPathOf, pinOfRequest, resolveName } from '@cluster/peer-kit'
+import { parseCid } from '@cluster/runtime/forms'
 import { accountBuckets } from '../buckets/buckets.ts'
 import { PEER_NAME, statusOfRequest, TRACKER_STATUSES } from '../shapes.ts'
 import { accountClaims } from './claims.ts'

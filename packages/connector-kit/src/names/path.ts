@@ -1,6 +1,6 @@
 import { domainToASCII } from 'node:url'
 import { ClusterError, escapeControls, isPathNamespace } from '@cluster/interface'
-import { canonicalCid, parsePeerId, peerToBytes } from '@cluster/interface/forms'
+import { canonicalCid, parsePeerId, peerToBytes } from '@cluster/runtime/forms'
 import { base36 } from 'multiformats/bases/base36'
 import { CID } from 'multiformats/cid'
 import { decode } from 'multiformats/hashes/digest'

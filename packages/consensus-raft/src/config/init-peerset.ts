@@ -1,5 +1,5 @@
 import type { MultiaddrText, PeerId } from '@cluster/interface'
-import { peerFromBytes, peerToBytes } from '@cluster/interface/forms'
+import { peerFromBytes, peerToBytes } from '@cluster/runtime/forms'
 import { multiaddr } from '@multiformats/multiaddr'
 
 export interface InitPeer {

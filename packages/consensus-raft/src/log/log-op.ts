@@ -1,7 +1,7 @@
 import type { Pin } from '@cluster/interface'
-import { cidFromBytes, cidToBytes } from '@cluster/interface/forms'
 import { bytes, field, int, mapped, optional, struct } from '@cluster/msgpack'
 import { pinFields } from '@cluster/rpc'
+import { cidFromBytes, cidToBytes } from '@cluster/runtime/forms'
 import { operationTag } from './operation-tag.ts'
 import { traceField } from './trace-context.ts'
 

@@ -1,7 +1,7 @@
 import { ClusterError, errorText, type PinsetView } from '@cluster/interface'
-import { cidFromBytes, fromSnapshotKey, snapshotKey } from '@cluster/interface/forms'
 import { MsgpackError, Reader, Writer } from '@cluster/msgpack'
 import { ALL_ROWS, decodePinRecord, encodePinRecord, keyOfRecord, rowRecord, splitRowRecord } from '@cluster/pinset'
+import { cidFromBytes, fromSnapshotKey, snapshotKey } from '@cluster/runtime/forms'
 
 /** Approximate chunk size in bytes. */
 const CHUNK = 256 * 1024

@@ -15,7 +15,6 @@ import {
   type Pin,
   pinOf,
 } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
 import {
   accountRows,
   type Caller,
@@ -32,6 +31,7 @@ import {
 import { isPart, keyOfRecord } from '@cluster/pinset'
 import { formerPin, isStartedBy, type StoredEntry } from '@cluster/replica'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { cidToBytes } from '@cluster/runtime/forms'
 import { asUndone } from './bulk/former-claim.ts'
 import type { BulkDeps } from './deps.ts'
 

@@ -25,10 +25,10 @@ import {
   type ReadAhead,
   type StateReader,
 } from '@cluster/interface'
-import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import { partsOf } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { BlockReader, Pulling } from '@cluster/replica'
+import { cidFromBytes, isIdentity, parseCid } from '@cluster/runtime/forms'
 import { type Demand, Priority } from '@cluster/runtime/read-budget'
 import type { CID } from 'multiformats/cid'
 import type { Downloads } from '../holds/index.ts'

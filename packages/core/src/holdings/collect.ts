@@ -12,13 +12,13 @@ import {
   type StateReader,
   TrackerStatus,
 } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import { cannotStore } from '@cluster/peer-kit'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import { IPFS_DOWN, type ReportRequest, reportIfSupported } from '@cluster/peer-kit/rpc'
 import { CidSet } from '@cluster/pinset'
 import { Deadline, timedOutAfter, unlessAborted, untilAborted } from '@cluster/runtime'
+import { cidToBytes } from '@cluster/runtime/forms'
 import { mapInParallel } from '@cluster/runtime/parallel'
 import type { AdminStates } from '../membership/peers/index.ts'
 import type { GoLag } from './go-lag.ts'

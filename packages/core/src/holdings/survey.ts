@@ -8,10 +8,10 @@ import {
   type Pin,
   type StateReader,
 } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import type { CidSet } from '@cluster/pinset'
 import { callAll, yieldToEventLoop } from '@cluster/runtime'
+import { cidToBytes } from '@cluster/runtime/forms'
 import type { AllocationCounts } from './allocation-counts.ts'
 import type { FailureDomains } from './domains.ts'
 import { adjustForUnknownMembers, type ObservedPin, type ReplicaState, sharingOf } from './observed.ts'

@@ -7,10 +7,10 @@ import {
   type Logger,
   type Pin,
 } from '@cluster/interface'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { decodableLinks } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { Hold } from '@cluster/replica'
+import { isIdentity, parseCid } from '@cluster/runtime/forms'
 import { inParallel } from '@cluster/runtime/parallel'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'

@@ -1,12 +1,5 @@
-import {
-  type AbortOptions,
-  type Allocator,
-  formatBytes,
-  isClusterError,
-  type PeerId,
-  type Pin,
-  PinKey,
-} from '@cluster/interface'
+import { type AbortOptions, type Allocator, isClusterError, type PeerId, type Pin, PinKey } from '@cluster/interface'
+import { formatBytes } from '@cluster/runtime/text'
 import { domainsOf } from '../holdings/domains.ts'
 import { isUp } from '../holdings/up.ts'
 import { allocate } from './allocator/allocate.ts'

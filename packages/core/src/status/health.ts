@@ -13,11 +13,11 @@ import type {
   ReplicaHealth,
   Timer,
 } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
 import type { PartSettings } from '@cluster/peer-kit'
 import { DUTY_CYCLE, DutyCycle } from '@cluster/peer-kit'
 import type { History } from '@cluster/replica'
 import { alertOf, type Loop, Stopwatch, type Workers } from '@cluster/runtime'
+import { cidToBytes } from '@cluster/runtime/forms'
 import type { Report } from '../holdings/report.ts'
 import type { Holdings, SurveyOptions } from '../holdings/service.ts'
 import { type AdminStates, decodePing, pingLifetimeMs, WHOLE_CLUSTER } from '../membership/peers/index.ts'

@@ -1,6 +1,6 @@
 import { ALL, account, cidsOf } from '@cluster/account-service/harness'
 import { type AccountView, type AddOptions, type Operations, pinOf, SCOPES, type UploadPart } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { parseCid } from '@cluster/runtime/forms'
 import { addOptions, collect, FakeIpfs, file, flat, once, upload } from '@cluster/testkit'
 import { run, until } from '@cluster/testkit/harness'
 import { CarBufferWriter } from '@ipld/car'

@@ -1,6 +1,7 @@
-import { backupTrailerOf, ClusterError, pinOf } from '@cluster/interface'
+import { ClusterError, pinOf } from '@cluster/interface'
 import { ADMISSIONS_MAX } from '@cluster/peer-kit/rpc'
 import { isBackupText, withTrailer } from '@cluster/runtime/backup'
+import { backupTrailerOf } from '@cluster/runtime/backup-format'
 import { cidOf, MemoryLogger } from '@cluster/testkit'
 import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'

@@ -9,9 +9,9 @@ import {
   publishedUntil,
   storedPinJson,
 } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import { blocks, DagIpfs, directory, leaf, shard } from '@cluster/replica/harness'
 import { withTrailer } from '@cluster/runtime/backup'
+import { parseCid } from '@cluster/runtime/forms'
 import { addOptions, cidOf, flat, once } from '@cluster/testkit'
 import { run } from '@cluster/testkit/harness'
 import type { CID } from 'multiformats/cid'

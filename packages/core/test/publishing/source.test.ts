@@ -11,13 +11,13 @@ import {
   storedPinJson,
   withRequesters,
 } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import type { PeerClient } from '@cluster/peer-kit/rpc'
 // The peers import this on the first lookup, which must not take virtual time.
 import { BlockIndex } from '@cluster/publishing/harness'
 import { blocks, DagIpfs, directory, file as fileOf, leaf, put } from '@cluster/replica/harness'
 import { NOT_FOUND } from '@cluster/rpc'
 import { pause } from '@cluster/runtime'
+import { parseCid } from '@cluster/runtime/forms'
 import { addOptions, collect, file, settle, upload } from '@cluster/testkit'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'

@@ -1,6 +1,6 @@
 import { keyOf, linksOf } from '@cluster/connector-kit'
 import type { Block, CidText } from '@cluster/interface'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { isIdentity, parseCid } from '@cluster/runtime/forms'
 
 /** Whether a peer has made the block only to protect others. */
 export const isLeaseNode = (data: Uint8Array): boolean =>

@@ -8,10 +8,10 @@ import {
   type Logger,
   type PeerId,
 } from '@cluster/interface'
-import { peerFromBytes } from '@cluster/interface/forms'
 import { MemoryLedger, memoryHistoryStores } from '@cluster/replica'
 import type { AdoptionStage } from '@cluster/replica/harness'
 import { MemorySizeStore } from '@cluster/replica/harness'
+import { peerFromBytes } from '@cluster/runtime/forms'
 import { MemoryFiles, SeededRandom } from '@cluster/testkit'
 import type { PubSub } from '../../src/membership/monitor/pubsub.ts'
 import { createPeer, type RaftPeer } from '../../src/node/create-peer.ts'

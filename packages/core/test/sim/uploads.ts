@@ -1,5 +1,5 @@
 import type { AbortOptions, AddedOutput, AddOptions, Operations, UploadPart } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { parseCid } from '@cluster/runtime/forms'
 import { addOptions, collect, pieces, upload } from '@cluster/testkit'
 import { CarBufferWriter } from '@ipld/car'
 import { CHUNK_BYTES, type Dag } from './dag.ts'

@@ -1,11 +1,5 @@
-import {
-  formatBytes,
-  type MoveProgress,
-  type PeerDrain,
-  type PeerRemoval,
-  type RemovalPlan,
-  type Stall,
-} from '@cluster/interface'
+import type { MoveProgress, PeerDrain, PeerRemoval, RemovalPlan, Stall } from '@cluster/interface'
+import { formatBytes } from '@cluster/runtime/text'
 import { span } from '../format.ts'
 import { texts } from './texts.ts'
 

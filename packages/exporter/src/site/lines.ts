@@ -1,5 +1,5 @@
 // Reads the lines of `_redirects` and `_headers`.
-import { decodeLossy, notUtf8 } from '@cluster/interface'
+import { decodeLossy, notUtf8 } from '@cluster/runtime/text'
 
 interface Line {
   /** From 1. */

@@ -1,4 +1,5 @@
-import { ClusterError, decodePercent, normalized } from '@cluster/interface'
+import { ClusterError, normalized } from '@cluster/interface'
+import { decodePercent } from '@cluster/runtime/text'
 
 /** Each name costs a block read and a search of the denylist. */
 const NAMES_MAX = 256

@@ -38,9 +38,9 @@ import {
   type ScanOptions,
   type Timer,
 } from '@cluster/interface'
-import { canonicalCid, isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline, pause, Semaphore, silentLogger, systemClock, unlessAborted, untilAborted } from '@cluster/runtime'
 import { borrowBuffers, Loans } from '@cluster/runtime/buffers'
+import { canonicalCid, isIdentity, parseCid } from '@cluster/runtime/forms'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { bytesOf, type EmbeddedConfig } from './config.ts'

@@ -1,6 +1,6 @@
 import { type BlockDisk, keyOf } from '@cluster/connector-kit'
 import type { Clock } from '@cluster/interface'
-import { isIdentity } from '@cluster/interface/forms'
+import { isIdentity } from '@cluster/runtime/forms'
 import type { CID } from 'multiformats/cid'
 import type { Exchange } from './exchange.ts'
 import { DAG_PB, type Repo } from './repo.ts'

@@ -1,7 +1,7 @@
 import { type BlockKey, isDataOf, keyOf, linksOf, type Walk, walkDag } from '@cluster/connector-kit'
 import { type CidText, ClusterError, type GcOptions, type Pin } from '@cluster/interface'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { FingerprintSet } from '@cluster/runtime/fingerprints'
+import { isIdentity, parseCid } from '@cluster/runtime/forms'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { KeySet } from './key-set.ts'

@@ -1,6 +1,6 @@
 import { type NameSource, resolveName, rootOf } from '@cluster/connector-kit'
 import { type CidText, ClusterError, type PinCallOptions, type ResolvedName } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { parseCid } from '@cluster/runtime/forms'
 import type { CID } from 'multiformats/cid'
 import type { Network } from './network/network.ts'
 import type { PinFetcher } from './pin-fetcher.ts'

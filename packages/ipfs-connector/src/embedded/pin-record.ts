@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
 import { type BlockKey, keyOf } from '@cluster/connector-kit'
 import { isClusterError } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { parseCid } from '@cluster/runtime/forms'
 
 export interface StoredPin {
   cid: string

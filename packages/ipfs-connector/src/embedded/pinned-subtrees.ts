@@ -2,7 +2,7 @@
 
 import { crc32 } from 'node:zlib'
 import { type BlockKey, keyOf } from '@cluster/connector-kit'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { isIdentity, parseCid } from '@cluster/runtime/forms'
 import { lru } from '@cluster/runtime/lru'
 import type { CID } from 'multiformats/cid'
 import type { Work } from './garbage-collector.ts'

@@ -1,7 +1,7 @@
 /** Rules that both stores apply when they prepare a write. */
 
 import { type CidText, ClusterError, isClusterError, isCommonCid } from '@cluster/interface'
-import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
+import { cidToBytes, LIBP2P_KEY } from '@cluster/runtime/forms'
 
 /** Throws PIN_INVALID for the key of an IPNS name. It has no content, so pinning it would be retried forever. */
 export function assertIsContent(cid: CidText): void {

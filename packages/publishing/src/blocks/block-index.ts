@@ -10,11 +10,11 @@ import {
   type StateChange,
   type StateReader,
 } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import { pinnedHere } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { type BlockOwner, OWNERS_MAX } from '@cluster/peer-kit/rpc'
 import { type Loop, Stopwatch, unlessAborted, type Workers, yieldToEventLoop } from '@cluster/runtime'
+import { parseCid } from '@cluster/runtime/forms'
 import type { CID } from 'multiformats/cid'
 import { isRecursive } from '../pins.ts'
 import { IndexStore } from './index-store.ts'

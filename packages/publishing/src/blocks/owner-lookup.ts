@@ -1,7 +1,7 @@
 import { type AbortOptions, type CidText, ClusterError, isClusterError, type StateChange } from '@cluster/interface'
-import { isIdentity } from '@cluster/interface/forms'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { BlockOwners } from '@cluster/peer-kit/rpc'
+import { isIdentity } from '@cluster/runtime/forms'
 import type { CID } from 'multiformats/cid'
 import type { BlockIndex, BlockIndexDeps } from './block-index.ts'
 import type { ServedPins } from './served-pins.ts'

@@ -1,7 +1,7 @@
 import { type CidText, type Denylist, isClusterError, isOneOf, type Pin } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import { linkChunks } from '@cluster/peer-kit'
 import { Semaphore } from '@cluster/runtime'
+import { parseCid } from '@cluster/runtime/forms'
 import { lru } from '@cluster/runtime/lru'
 import type { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'

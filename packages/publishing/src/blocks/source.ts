@@ -15,10 +15,10 @@ import {
   type SiteAddress,
   type StateChange,
 } from '@cluster/interface'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { linkChunks } from '@cluster/peer-kit'
 import type { BlockOwner, BlockOwners } from '@cluster/peer-kit/rpc'
 import type { BlockReader, Pulling } from '@cluster/replica'
+import { isIdentity, parseCid } from '@cluster/runtime/forms'
 import { lru } from '@cluster/runtime/lru'
 import type { Demand } from '@cluster/runtime/read-budget'
 import { CID } from 'multiformats/cid'

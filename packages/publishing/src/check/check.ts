@@ -15,9 +15,9 @@ import {
   publishedUntil,
   type StateReader,
 } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import type { BlockReader } from '@cluster/replica'
 import { within } from '@cluster/runtime'
+import { parseCid } from '@cluster/runtime/forms'
 import { requestsFor } from '../accounts.ts'
 import type { Findings } from './scan.ts'
 

@@ -2,8 +2,9 @@
 
 import { fileContent, type GetBlock, listingOf, readNode } from '@cluster/exporter'
 import { filesDespite, filesHiddenBy, parseRedirects, REDIRECTS_BYTES_MAX, tooLarge } from '@cluster/exporter/site'
-import { type CidText, type ContentEntry, decodeLossy, LEVELS_MAX, privacyOf } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
+import { type CidText, type ContentEntry, LEVELS_MAX, privacyOf } from '@cluster/interface'
+import { parseCid } from '@cluster/runtime/forms'
+import { decodeLossy } from '@cluster/runtime/text'
 import { mayBeBackup } from './backups.ts'
 
 /** A few blocks that link to each other can stand for billions of files. */

@@ -1,7 +1,7 @@
 /** The paths that administrators have blocked one by one. Each blocks everything below it. */
 
 import { badRequest, contentPath, takedownPathInUrl } from '@cluster/interface'
-import { canonicalCid } from '@cluster/interface/forms'
+import { canonicalCid } from '@cluster/runtime/forms'
 import { type ContentPath, PATH_MAX, percentDecoded, quoted, splitPath } from './paths.ts'
 
 export interface BlockedPath extends ContentPath {

@@ -7,8 +7,8 @@ import {
   errorText,
   type Logger,
 } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import { pause } from '@cluster/runtime'
+import { parseCid } from '@cluster/runtime/forms'
 import { parseList } from './list-parser.ts'
 import { RuleList } from './rule-list.ts'
 import { readList } from './stored-lists.ts'

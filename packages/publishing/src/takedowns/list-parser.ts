@@ -1,9 +1,10 @@
 /** Reads the compact denylist format, version 1 (https://specs.ipfs.tech/compact-denylist-format/). */
 
 import { multihashOf } from '@cluster/connector-kit'
-import { type AbortOptions, badRequest, errorText, isClusterError, isObject, Utf8Stream } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
+import { type AbortOptions, badRequest, errorText, isClusterError, isObject } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { cidToBytes } from '@cluster/runtime/forms'
+import { Utf8Stream } from '@cluster/runtime/text'
 import { base58btc } from 'multiformats/bases/base58'
 import * as Digest from 'multiformats/hashes/digest'
 import { type ContentPath, PATH_MAX, percentDecoded, quoted, splitPath } from './paths.ts'

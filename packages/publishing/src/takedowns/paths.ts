@@ -1,7 +1,7 @@
 /** Content paths in the form in which takedowns compare them. */
 
 import { badRequest, isClusterError } from '@cluster/interface'
-import { cidFromBytes, cidToBytes, LIBP2P_KEY, parsePeerId, peerToBytes } from '@cluster/interface/forms'
+import { cidFromBytes, cidToBytes, LIBP2P_KEY, parsePeerId, peerToBytes } from '@cluster/runtime/forms'
 import { varint } from 'multiformats'
 import { base58btc } from 'multiformats/bases/base58'
 import { dnsNameOf } from '../sites/addresses.ts'

@@ -1,9 +1,9 @@
 import { isIntact, keyOf } from '@cluster/connector-kit'
 import { type CidText, type Clock, isOneOf, type Logger } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { CidSet } from '@cluster/pinset'
 import { TRUST_WINDOW_MS } from '@cluster/runtime'
+import { parseCid } from '@cluster/runtime/forms'
 
 /** A million blocks take 17 MB, and are 256 GiB of default chunks. A scrub leaves half of the room to uploads. */
 const BLOCKS_MAX = { upload: 2 ** 20, check: 2 ** 19 }

@@ -1,10 +1,11 @@
 import { randomFillSync } from 'node:crypto'
 import { appendFile, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { type Clock, formatBytes, type Logger, type Startable } from '@cluster/interface'
+import type { Clock, Logger, Startable } from '@cluster/interface'
 import { type Loop, Workers } from '@cluster/runtime'
 import { measureDisk } from '@cluster/runtime/files'
 import { BALLAST_FILE } from '@cluster/runtime/folder-swap'
+import { formatBytes } from '@cluster/runtime/text'
 
 const MB = 1_000_000
 /** Enough to open every LevelDB, each of which rewrites its log then, and for a few compactions. */

@@ -1,6 +1,7 @@
-import { type AbortOptions, type Clock, formatBytes, type Logger } from '@cluster/interface'
+import type { AbortOptions, Clock, Logger } from '@cluster/interface'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { within } from '@cluster/runtime'
+import { formatBytes } from '@cluster/runtime/text'
 import { type Space, type SpaceDeps, spaceOf } from './space.ts'
 
 /**

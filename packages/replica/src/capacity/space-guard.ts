@@ -3,7 +3,6 @@ import {
   type CidText,
   ClusterError,
   errorText,
-  formatBytes,
   isClusterError,
   isOneOf,
   type PeerId,
@@ -15,6 +14,7 @@ import { isDagPb, sizeFromRoot } from '@cluster/peer-kit'
 import type { GuardedIpfs, IpfsPort, IpfsRemoval } from '@cluster/peer-kit/ipfs'
 import { within } from '@cluster/runtime'
 import { lru } from '@cluster/runtime/lru'
+import { formatBytes } from '@cluster/runtime/text'
 import type { Garbage } from './garbage.ts'
 import { estimateMissingBytes, type SamplerDeps } from './missing-bytes.ts'
 import type { PinSizes } from './pin-sizes.ts'

@@ -1,4 +1,5 @@
-import { formatBytes, type Metric } from '@cluster/interface'
+import type { Metric } from '@cluster/interface'
+import { formatBytes } from '@cluster/runtime/text'
 import * as z from 'zod'
 
 /** A ping lists the pins that have recently failed for lack of space. This is the maximum length of that list. */

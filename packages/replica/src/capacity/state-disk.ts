@@ -1,4 +1,5 @@
-import { ClusterError, formatBytes, type Logger, type PeerId, type Startable } from '@cluster/interface'
+import { ClusterError, type Logger, type PeerId, type Startable } from '@cluster/interface'
+import { formatBytes } from '@cluster/runtime/text'
 import { Ballast, type BallastDeps, type DiskSpace, diskSpaceOf } from './ballast.ts'
 
 /** The disk with the log and the pinset. Below its reserve, only what frees space may be written. */

@@ -5,13 +5,13 @@ import {
   ClusterError,
   errorText,
   FEWER_COPIES,
-  formatBytes,
   isClusterError,
   type PeerId,
   type Timer,
 } from '@cluster/interface'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { pause } from '@cluster/runtime'
+import { formatBytes } from '@cluster/runtime/text'
 import type { Garbage } from './garbage.ts'
 import type { RoomGauge } from './room-gauge.ts'
 

@@ -1,5 +1,5 @@
 import type { CidText, Startable } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
+import { cidToBytes } from '@cluster/runtime/forms'
 import type { LedgerMark, PinLedger } from './ledger-store.ts'
 
 /**

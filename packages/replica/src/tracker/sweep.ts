@@ -1,7 +1,7 @@
 import type { AbortOptions, CidText, Pin, StateReader } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
 import { pinnedHere } from '@cluster/peer-kit'
 import { isPinnedRecursively } from '@cluster/peer-kit/ipfs'
+import { cidToBytes } from '@cluster/runtime/forms'
 import type { TrackerDeps } from './deps.ts'
 import { type GoConfig, isGoPin } from './go-pins.ts'
 import { type IpfsPins, listIpfsPins } from './ipfs-pins.ts'

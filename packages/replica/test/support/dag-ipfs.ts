@@ -1,7 +1,7 @@
 import { isDataOf, keyOf, linksOf } from '@cluster/connector-kit'
 import { ClusterError, type IpfsConnector, IpfsPinStatus } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import { unlessAborted } from '@cluster/runtime'
+import { parseCid } from '@cluster/runtime/forms'
 import type { FakeIpfs } from '@cluster/testkit'
 import type { CID } from 'multiformats/cid'
 

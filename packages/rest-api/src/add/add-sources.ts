@@ -1,12 +1,6 @@
-import {
-  type AddOptions,
-  type AddSource,
-  badRequest,
-  ClusterError,
-  decodeFileName,
-  decodePercent,
-} from '@cluster/interface'
+import { type AddOptions, type AddSource, badRequest, ClusterError, decodeFileName } from '@cluster/interface'
 import { SYMLINK_BYTES_MAX } from '@cluster/interface/api'
+import { decodePercent } from '@cluster/runtime/text'
 import { cleanPath } from '../contract/clean-path.ts'
 import { parsePartName } from '../contract/part-name.ts'
 import { headerParameters, headerToken } from './content-disposition.ts'

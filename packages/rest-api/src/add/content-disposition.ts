@@ -1,4 +1,5 @@
-import { decodeFileName, decodePercent } from '@cluster/interface'
+import { decodeFileName } from '@cluster/interface'
+import { decodePercent } from '@cluster/runtime/text'
 
 /** Decodes a value such as `utf-8''na%C3%AFve` (RFC 8187), which some libraries send for non-ASCII names. */
 const extendedValue = (value: string): string | undefined => {

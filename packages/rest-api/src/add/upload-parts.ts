@@ -1,7 +1,7 @@
 import { type BlockRef, type CidText, ClusterError, errorText, type UploadPart } from '@cluster/interface'
 import { addedOutput, parseJson } from '@cluster/interface/api'
-import { canonicalCid, cidFromBytes } from '@cluster/interface/forms'
 import { allocateBuffer, releaseBuffer } from '@cluster/runtime/buffers'
+import { canonicalCid, cidFromBytes } from '@cluster/runtime/forms'
 import { CID } from 'multiformats/cid'
 import { UPLOAD_SAMPLE } from '../contract/content-types.ts'
 import { FRAMES, HEADER_BYTES } from '../contract/upload-frames.ts'

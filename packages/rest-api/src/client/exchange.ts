@@ -1,6 +1,7 @@
 import type { StateAge } from '@cluster/interface'
-import { errorText, jsonLines, withToJson } from '@cluster/interface'
+import { errorText, withToJson } from '@cluster/interface'
 import { asList, type Codec, parseJson, ROUTES, type Route, type RouteName, type ValueOf } from '@cluster/interface/api'
+import { jsonLines } from '@cluster/runtime/text'
 import { parseAge } from '../contract/age-headers.ts'
 import { decodeInBandError, NDJSON } from '../contract/in-band-error.ts'
 import { type Endpoint, endpointText } from './host.ts'

@@ -1,4 +1,4 @@
-import { publicUrl } from '@cluster/interface'
+import { publicUrl } from '@cluster/runtime/text'
 
 /** The address of a REST API. */
 export interface Endpoint {

@@ -10,8 +10,8 @@ import {
   isObject,
 } from '@cluster/interface'
 import { CID_CHARACTERS_MAX, MISSING_BLOCKS_MAX } from '@cluster/interface/api'
-import { cidFromBytes } from '@cluster/interface/forms'
 import { systemClock, within } from '@cluster/runtime'
+import { cidFromBytes } from '@cluster/runtime/forms'
 import { lru } from '@cluster/runtime/lru'
 import { UPLOAD_SAMPLE } from '../contract/content-types.ts'
 import { encodeParts, type SentPart } from '../contract/upload-frames.ts'

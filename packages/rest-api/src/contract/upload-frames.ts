@@ -5,7 +5,7 @@
 
 import type { UploadPart } from '@cluster/interface'
 import { addedOutput } from '@cluster/interface/api'
-import { cidToBytes } from '@cluster/interface/forms'
+import { cidToBytes } from '@cluster/runtime/forms'
 
 export const HEADER_BYTES = 5
 

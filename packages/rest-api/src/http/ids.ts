@@ -1,5 +1,5 @@
 import { badRequest, type CidText, cidIn, errorText, isCommonCid, type MultiaddrText } from '@cluster/interface'
-import { canonicalCid, parseMultiaddr } from '@cluster/interface/forms'
+import { canonicalCid, parseMultiaddr } from '@cluster/runtime/forms'
 
 /**
  * Returns the canonical form of a CID, given in any base or inside a pasted URL or path (docs/internals/go/rest.md#json). Throws

@@ -1,5 +1,5 @@
 import { ClusterError, errorText, findPeer, isClusterError, type NamedPeer, type PeerId } from '@cluster/interface'
-import { parsePeerId } from '@cluster/interface/forms'
+import { parsePeerId } from '@cluster/runtime/forms'
 
 /** The peers that a request may refer to by name. Undefined if it must use IDs, as accounts must. */
 export type KnownPeers = () => readonly NamedPeer[] | undefined

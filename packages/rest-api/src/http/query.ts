@@ -1,4 +1,4 @@
-import { decodePercent } from '@cluster/interface'
+import { decodePercent } from '@cluster/runtime/text'
 
 /** A decoded query string. If a name is repeated, the first value wins. */
 export type Query = ReadonlyMap<string, string>

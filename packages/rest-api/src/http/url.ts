@@ -1,4 +1,5 @@
-import { cidIn, contentPath, decodePercent } from '@cluster/interface'
+import { cidIn, contentPath } from '@cluster/interface'
+import { decodePercent } from '@cluster/runtime/text'
 import { cleanPath } from '../contract/clean-path.ts'
 
 /** The result of parsing a request URL. */

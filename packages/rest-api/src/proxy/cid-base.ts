@@ -1,5 +1,5 @@
 import type { CidText } from '@cluster/interface'
-import { CHARACTERS_MAX, CID_BASES } from '@cluster/interface/forms'
+import { CHARACTERS_MAX, CID_BASES } from '@cluster/runtime/forms'
 import { base32 } from 'multiformats/bases/base32'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'

@@ -1,5 +1,5 @@
 import { ClusterError } from '@cluster/interface'
-import { CID_BASES } from '@cluster/interface/forms'
+import { CID_BASES } from '@cluster/runtime/forms'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'

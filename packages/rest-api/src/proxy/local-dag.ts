@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http'
-import { type CidText, jsonLines } from '@cluster/interface'
+import type { CidText } from '@cluster/interface'
 import { asObject, parseJson } from '@cluster/interface/api'
+import { jsonLines } from '@cluster/runtime/text'
 import type { IpfsNode } from './ipfs-node.ts'
 import { askDaemon, textOf } from './pass-through.ts'
 

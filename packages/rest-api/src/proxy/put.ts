@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http'
-import { ClusterError, jsonLines, jsonString, type Pin, pinOf } from '@cluster/interface'
+import { ClusterError, jsonString, type Pin, pinOf } from '@cluster/interface'
 import { asObject, asString, parseJson } from '@cluster/interface/api'
+import { jsonLines } from '@cluster/runtime/text'
 import { uploadFormat } from '../add/upload-format.ts'
 import { parseCidText } from '../http/ids.ts'
 import { parseQuery } from '../http/query.ts'

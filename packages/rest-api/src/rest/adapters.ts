@@ -13,8 +13,8 @@ import {
   type VerifyOptions,
 } from '@cluster/interface'
 import { filterBitsOf, NEWEST, ROUTES, SINCE, STATUS_FILTER_NAMES } from '@cluster/interface/api'
-import { canonicalCid, parsePeerId } from '@cluster/interface/forms'
 import { oneByOne } from '@cluster/runtime'
+import { canonicalCid, parsePeerId } from '@cluster/runtime/forms'
 import type { Credentials } from '../http/authentication.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'

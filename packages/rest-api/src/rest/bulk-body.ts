@@ -5,12 +5,11 @@ import {
   type Clock,
   errorText,
   isPathNamespace,
-  ObjectReader,
   PIN_MODES,
   type PinOptions,
   pinOf,
-  type ReadObject,
 } from '@cluster/interface'
+import { ObjectReader, type ReadObject } from '@cluster/runtime/text'
 import { encodeBulkEnd } from '../contract/bulk-json.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { optionsOfJson } from '../http/parameter-names.ts'

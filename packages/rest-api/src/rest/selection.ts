@@ -12,7 +12,7 @@ import {
   type UnixNanos,
 } from '@cluster/interface'
 import { EXPIRES_BEFORE, OBJECTS, RECORDS, SKIP } from '@cluster/interface/api'
-import { parsePeerId } from '@cluster/interface/forms'
+import { parsePeerId } from '@cluster/runtime/forms'
 import { parseCidText } from '../http/ids.ts'
 import { metadataOf } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'

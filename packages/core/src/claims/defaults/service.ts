@@ -6,7 +6,6 @@ import {
   type DefaultReplication,
   FACTORS_SYNTAX,
   type Factors,
-  formatBytes,
   formatFactors,
   type OwnReplication,
   type PeerId,
@@ -23,6 +22,7 @@ import { CidSet } from '@cluster/pinset'
 import { type RecordDeps, writeRecord } from '@cluster/publishing'
 import type { Capacity } from '@cluster/replica'
 import { callAll } from '@cluster/runtime'
+import { formatBytes } from '@cluster/runtime/text'
 import type { Placement } from '../../placement/index.ts'
 import type { StatusService } from '../../status/index.ts'
 import { applyBulkChange } from '../bulk/apply.ts'

@@ -5,8 +5,9 @@
  */
 
 import type { AccountRecord, RequestRecord, TokenRecord } from '@cluster/accounts'
-import { ADMIN_ACCOUNT, isPointInLog, isRecord, kindOf, type Pin, pinMarks } from '@cluster/interface'
+import { ADMIN_ACCOUNT, isRecord, kindOf, type Pin, pinMarks } from '@cluster/interface'
 import { withLinkOf } from '@cluster/peer-kit'
+import { isPointInLog } from '@cluster/runtime/backup-format'
 import type { Line } from './copies.ts'
 import { nameKeyOf, shareKeyOf, writtenAt } from './digest.ts'
 import { predates, type RestoredFile, type Witness } from './witnesses.ts'

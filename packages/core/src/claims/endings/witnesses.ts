@@ -1,6 +1,7 @@
 /** Finds out how the copies that a peer has relate to a file that it is about to restore. */
 
-import { type AbortOptions, type BackupTrailer, isLaterInLog, isPointInLog } from '@cluster/interface'
+import type { AbortOptions, BackupTrailer } from '@cluster/interface'
+import { isLaterInLog, isPointInLog } from '@cluster/runtime/backup-format'
 import type { Lines, PinsetCopy } from './copies.ts'
 import { type Digest, digestOf, Overlap } from './digest.ts'
 

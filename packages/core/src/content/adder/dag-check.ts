@@ -1,9 +1,9 @@
 import { keyOf, splitForDecoding } from '@cluster/connector-kit'
 import { ClusterError, isClusterError } from '@cluster/interface'
-import { isIdentity } from '@cluster/interface/forms'
 import { decodableLinks } from '@cluster/peer-kit'
 import { CidSet } from '@cluster/pinset'
 import { yieldToEventLoop } from '@cluster/runtime'
+import { isIdentity } from '@cluster/runtime/forms'
 import type { CID } from 'multiformats/cid'
 import type { Job } from './job.ts'
 

@@ -1,6 +1,6 @@
 import { ClusterError } from '@cluster/interface'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
 import { decodeDagPb } from '@cluster/peer-kit'
+import { isIdentity, parseCid } from '@cluster/runtime/forms'
 import * as dagPb from '@ipld/dag-pb'
 import { UnixFS } from 'ipfs-unixfs'
 import { blockReader } from './dag-check.ts'

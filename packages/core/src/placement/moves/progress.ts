@@ -1,4 +1,5 @@
-import { type BlockedPins, formatBytes, type Stall } from '@cluster/interface'
+import type { BlockedPins, Stall } from '@cluster/interface'
+import { formatBytes } from '@cluster/runtime/text'
 import type { PlacementDeps } from '../deps.ts'
 import { moversOf } from '../reconciler/coordinator.ts'
 import type { PendingCopies } from '../reconciler/pending-copies.ts'

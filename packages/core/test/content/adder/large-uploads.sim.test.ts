@@ -9,8 +9,8 @@ import {
   TrackerStatus,
   type UploadPart,
 } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import { DagIpfs, LEASE_MS } from '@cluster/replica/harness'
+import { parseCid } from '@cluster/runtime/forms'
 import { addOptions, collect, file, settle, upload } from '@cluster/testkit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { contentOf, type Dag, dagOf, inMib, MIB, OVERHEAD } from '../../support/large-dags.ts'

@@ -1,4 +1,5 @@
-import { type BackupTrailer, backupTrailerOf } from '@cluster/interface'
+import type { BackupTrailer } from '@cluster/interface'
+import { backupTrailerOf } from '@cluster/runtime/backup-format'
 import { bytes } from '../../format.ts'
 import { Panel } from '../components.tsx'
 import { saveFile } from '../save-file.ts'

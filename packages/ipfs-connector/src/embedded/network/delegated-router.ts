@@ -1,5 +1,5 @@
 import { buffer } from 'node:stream/consumers'
-import { jsonLines } from '@cluster/interface'
+import { jsonLines } from '@cluster/runtime/text'
 import type { PeerId } from '@libp2p/interface'
 import { base36 } from 'multiformats/bases/base36'
 import type { CID } from 'multiformats/cid'

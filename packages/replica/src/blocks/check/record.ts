@@ -1,4 +1,4 @@
-import { parseCid } from '@cluster/interface/forms'
+import { parseCid } from '@cluster/runtime/forms'
 import * as z from 'zod'
 
 const DATE_MAX = 8.64e15

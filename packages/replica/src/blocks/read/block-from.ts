@@ -1,9 +1,9 @@
 import { hasKnownHash, isDataOf } from '@cluster/connector-kit'
 import type { AbortOptions, BlockRun, CidText, PeerId } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import type { RemotePeers } from '@cluster/peer-kit/rpc'
 import { callOrDefault } from '@cluster/peer-kit/rpc'
+import { parseCid } from '@cluster/runtime/forms'
 
 export interface BlockFromDeps {
   readonly self: PeerId

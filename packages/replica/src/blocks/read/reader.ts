@@ -13,11 +13,11 @@ import {
   type ReadAhead,
   type ReplicaSource,
 } from '@cluster/interface'
-import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import type { ConsensusPolicy } from '@cluster/peer-kit'
 import { ExpiringSet, pinnedHere } from '@cluster/peer-kit'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { Deadline, nearestFirst, unlessAborted } from '@cluster/runtime'
+import { cidFromBytes, isIdentity, parseCid } from '@cluster/runtime/forms'
 import { lru } from '@cluster/runtime/lru'
 import { type Demand, ReadBudget } from '@cluster/runtime/read-budget'
 import type { CID } from 'multiformats/cid'

@@ -1,8 +1,8 @@
 import { setMaxListeners } from 'node:events'
 import { type CidText, type Clock, isClusterError, type Logger } from '@cluster/interface'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
 import type { IpfsPort, IpfsRemoval } from '@cluster/peer-kit/ipfs'
 import { pause, unlessAborted } from '@cluster/runtime'
+import { isIdentity, parseCid } from '@cluster/runtime/forms'
 import type { Ledger } from '../../tracker/ledger.ts'
 import { decodeNode } from './node-format.ts'
 

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { hasherNamed } from '@cluster/importer'
 import type { Block, CidText } from '@cluster/interface'
-import { cidFromBytes, isIdentity, parseCid } from '@cluster/interface/forms'
+import { cidFromBytes, isIdentity, parseCid } from '@cluster/runtime/forms'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'

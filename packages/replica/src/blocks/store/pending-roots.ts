@@ -1,7 +1,7 @@
 import { targetOf } from '@cluster/accounts'
 import { type CidText, type PeerId, type Pin, PinType, type StateReader } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import { pinnedHere } from '@cluster/peer-kit'
+import { parseCid } from '@cluster/runtime/forms'
 import * as raw from 'multiformats/codecs/raw'
 import { confirms, type Ledger } from '../../tracker/ledger.ts'
 

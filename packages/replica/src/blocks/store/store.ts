@@ -11,7 +11,6 @@ import {
   type ReadAhead,
   type StateChange,
 } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import {
   BATCH_BLOCKS,
   BATCH_BYTES,
@@ -25,6 +24,7 @@ import {
 } from '@cluster/peer-kit/rpc'
 import { Batches, type Loop, pause, unlessAborted, untilAborted, type Workers, within } from '@cluster/runtime'
 import { borrowBuffers, Loans } from '@cluster/runtime/buffers'
+import { parseCid } from '@cluster/runtime/forms'
 import type { CID } from 'multiformats/cid'
 import { sizeOf, type UploadRoom } from '../../capacity/upload-room.ts'
 import type { Holds } from '../../holds.ts'

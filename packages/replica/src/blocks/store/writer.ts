@@ -10,10 +10,10 @@ import {
   pinOf,
   type ReadAhead,
 } from '@cluster/interface'
-import { isIdentity, parseCid } from '@cluster/interface/forms'
 import type { IpfsPort } from '@cluster/peer-kit/ipfs'
 import { type BatchedCall, Deadline } from '@cluster/runtime'
 import { borrowBuffers, keepable } from '@cluster/runtime/buffers'
+import { isIdentity, parseCid } from '@cluster/runtime/forms'
 import type { CID } from 'multiformats/cid'
 import { sizeOf } from '../../capacity/upload-room.ts'
 import type { Ledger } from '../../tracker/ledger.ts'

@@ -1,8 +1,8 @@
+import type { MultiaddrText, PeerId } from '@cluster/interface'
+import { ClusterError, errorText } from '@cluster/interface'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { base58btc } from 'multiformats/bases/base58'
 import { decode as decodeMultihash } from 'multiformats/hashes/digest'
-import { ClusterError, errorText } from '../errors.ts'
-import type { MultiaddrText, PeerId } from '../pin.ts'
 import { CHARACTERS_MAX, checkLength, parseCid } from './read-cid.ts'
 
 /** Cache capacity. The same peer IDs and addresses recur constantly, and encoding them is slow. */

@@ -1,5 +1,5 @@
-import { errorText } from './errors.ts'
-import { notUtf8, Utf8Stream } from './text.ts'
+import { errorText } from '@cluster/interface'
+import { notUtf8, Utf8Stream } from './decode.ts'
 
 const [NEWLINE, RETURN, SPACE, QUOTE, COMMA, COLON] = [10, 13, 32, 34, 44, 58]
 const [OPEN_ARRAY, BACKSLASH, CLOSE_ARRAY, OPEN, CLOSE] = [91, 92, 93, 123, 125]

@@ -1,4 +1,4 @@
-import { encodeFileName } from './file-name.ts'
+import { encodeFileName } from '@cluster/interface'
 
 const lossy = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 

@@ -1,6 +1,6 @@
+import type { CidText } from '@cluster/interface'
+import { isCommonCid } from '@cluster/interface'
 import { CID } from 'multiformats/cid'
-import { isCommonCid } from '../cid-text.ts'
-import type { CidText } from '../pin.ts'
 import { BASE32_LOWER, BASE32_UPPER, base32Length, fromBase32, writeBase32 } from './base32.ts'
 import { isV0, V0_TEXT_LENGTH, v0Bytes, v0Text } from './cid-v0.ts'
 import { CHARACTERS_MAX, checkedCid, parseCid } from './read-cid.ts'

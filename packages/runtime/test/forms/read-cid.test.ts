@@ -1,9 +1,9 @@
-import { canonicalCid } from '@cluster/interface/forms'
 import { SeededRandom } from '@cluster/testkit-base'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { describe, expect, test } from 'vitest'
+import { canonicalCid } from '../../src/forms/cid.ts'
 
 const SEEDS = [1, 2, 3]
 const digestOf = (bytes: Uint8Array) => Digest.create(0x12, bytes)

@@ -1,3 +1,4 @@
+import { ClusterError, cidTypoHint, errorText, isCommonCid } from '@cluster/interface'
 import { base16, base16upper } from 'multiformats/bases/base16'
 import { base32, base32hex, base32upper } from 'multiformats/bases/base32'
 import { base36 } from 'multiformats/bases/base36'
@@ -6,8 +7,6 @@ import { base64, base64pad, base64url, base64urlpad } from 'multiformats/bases/b
 import type { MultibaseCodec } from 'multiformats/bases/interface'
 import { CID } from 'multiformats/cid'
 import { Digest } from 'multiformats/hashes/digest'
-import { cidTypoHint, isCommonCid } from '../cid-text.ts'
-import { ClusterError, errorText } from '../errors.ts'
 import { BASE32_LOWER, fromBase32 } from './base32.ts'
 import { isV0, V0_TEXT_LENGTH, v0Bytes } from './cid-v0.ts'
 

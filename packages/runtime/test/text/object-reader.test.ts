@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { ObjectReader, type ReadObject } from '../src/object-reader.ts'
+import { ObjectReader, type ReadObject } from '../../src/text/object-reader.ts'
 
 function read(text: string | Buffer, chunkSize = text.length || 1, reader = new ObjectReader()): ReadObject[] {
   const bytes = Buffer.from(text)

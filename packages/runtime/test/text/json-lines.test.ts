@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { jsonLines } from '../src/json-lines.ts'
+import { jsonLines } from '../../src/text/json-lines.ts'
 
 const read = async (...chunks: Uint8Array[]) =>
   (await Array.fromAsync(jsonLines(Readable.from(chunks), JSON.parse))).flat()

@@ -1,18 +1,11 @@
-import {
-  canonicalCid,
-  cidToBytes,
-  multiaddrToBytes,
-  parseCid,
-  parseMultiaddr,
-  parsePeerId,
-  peerFromBytes,
-  peerToBytes,
-} from '@cluster/interface/forms'
 import { base32 } from 'multiformats/bases/base32'
 import { base36 } from 'multiformats/bases/base36'
 import { CID } from 'multiformats/cid'
 import { decode } from 'multiformats/hashes/digest'
 import { describe, expect, it } from 'vitest'
+import { canonicalCid, cidToBytes } from '../../src/forms/cid.ts'
+import { multiaddrToBytes, parseMultiaddr, parsePeerId, peerFromBytes, peerToBytes } from '../../src/forms/ids.ts'
+import { parseCid } from '../../src/forms/read-cid.ts'
 
 const CANONICAL = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 

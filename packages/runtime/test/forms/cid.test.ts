@@ -1,18 +1,11 @@
-import {
-  canonicalCid,
-  cidFromBytes,
-  cidToBytes,
-  decodeCid,
-  fromSnapshotKey,
-  parseCid,
-  snapshotKey,
-} from '@cluster/interface/forms'
 import { SeededRandom } from '@cluster/testkit-base'
 import { base32upper } from 'multiformats/bases/base32'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 import { describe, expect, test } from 'vitest'
+import { canonicalCid, cidFromBytes, cidToBytes, fromSnapshotKey, snapshotKey } from '../../src/forms/cid.ts'
+import { decodeCid, parseCid } from '../../src/forms/read-cid.ts'
 
 /** The result of `run`, or 'refused' if it throws. */
 const outcome = <T>(run: () => T): T | 'refused' => {

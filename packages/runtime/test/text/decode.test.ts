@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { decodeLossy, decodeText, Utf8Stream } from '../src/text.ts'
+import { decodeLossy, decodeText, Utf8Stream } from '../../src/text/decode.ts'
 
 const utf16be = (text: string) => Buffer.from(text, 'utf16le').swap16()
 
