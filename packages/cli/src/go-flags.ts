@@ -1,5 +1,5 @@
-import { parseGoBool } from '@cluster/interface'
 import { closestMatch } from './closest-match.ts'
+import { parseGoBool } from './go-bool.ts'
 import { FlagError, HelpRequested } from './usage-error.ts'
 
 /** The properties of a flag that the parser needs. */

@@ -1,5 +1,6 @@
 import type { NoiseComponents } from '@chainsafe/libp2p-noise'
-import { announceListenAddresses, type Logger, type MultiaddrText, selfDialGater } from '@cluster/interface'
+import type { Logger, MultiaddrText } from '@cluster/interface'
+import { announceListenAddresses } from '@cluster/runtime/listen-addresses'
 import type {
   ComponentLogger,
   ConnectionProtector,
@@ -16,6 +17,7 @@ import { createLibp2p } from 'libp2p'
 import { listenersAmong } from './addresses.ts'
 import { fastNoise } from './noise-crypto.ts'
 import type { Relays } from './relay/relays.ts'
+import { selfDialGater } from './self-dial.ts'
 import { lazyWebSockets, type OptionalListeners } from './web-sockets.ts'
 
 interface Transports {

@@ -42,7 +42,6 @@ export {
   type Usage,
   type WantedPin,
 } from './accounts.ts'
-export { type AddContent, type AddEntry, type AddInput, addSourcesOf } from './add-input.ts'
 export { addOptionsOf, type PartialAddOptions } from './add-options.ts'
 export { addressTypoHint, isLoopback } from './address-text.ts'
 export { asAdopted, isAdopted } from './adopted-pin.ts'
@@ -197,7 +196,6 @@ export type {
   WantedSite,
 } from './gateway.ts'
 export { hostRouter } from './gateway-hosts.ts'
-export { parseGoBool } from './go-bool.ts'
 export { escapeAsGo, jsonList, jsonMap, jsonString, jsonStrings } from './go-json.ts'
 export type {
   BulkChange,
@@ -211,7 +209,6 @@ export {
 } from './invitation.ts'
 export { isObject } from './json-object.ts'
 export { rejectUnknownPinOptions } from './known-options.ts'
-export { announceListenAddresses, isAmong, selfDialGater } from './listening.ts'
 export type {
   ClusterOverview,
   Condition,
@@ -336,7 +333,7 @@ export type {
 export { privacyOf } from './privacy.ts'
 export { PINSET_BACKUP, PUBLIC_BACKUPS } from './public-backups.ts'
 export type { BlockRun, PullRequest, ReadAhead, ReadAheadBuffer } from './pull.ts'
-export { replicationStatusOf, successorOf, withSuccessor } from './replacement.ts'
+export { successorOf, withSuccessor } from './replacement.ts'
 export {
   isUnderReplicated,
   PEER_STATES,

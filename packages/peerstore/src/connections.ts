@@ -4,7 +4,6 @@ import {
   ClusterError,
   errorText,
   formatGoDuration,
-  isAmong,
   isLoopback,
   type Logger,
   type MultiaddrText,
@@ -21,6 +20,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import type { AddressBook } from './address-book.ts'
 import { adviceFor, diagnoseDial } from './dial-error.ts'
 import { ForeignProtocols } from './foreign-protocols.ts'
+import { isAmong } from './is-among.ts'
 import { withPeerId } from './own-addresses.ts'
 
 export interface DialAttempt {

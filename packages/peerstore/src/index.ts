@@ -25,5 +25,6 @@ export {
 export { adviceFor, dialCause, explainDialError } from './dial-error.ts'
 export { parsePeerAddress, parsePeerstore } from './file-format.ts'
 export { CRDT_PEER_TEXT, isCrdtPeer } from './foreign-protocols.ts'
+export { isAmong } from './is-among.ts'
 export { observedAddresses, usableFrom, withoutLoopback, withPeerId, withPortMapping } from './own-addresses.ts'
 export { typedPeerId } from './typed-peer-id.ts'

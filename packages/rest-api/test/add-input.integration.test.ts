@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream'
-import type { AddContent, AddInput } from '@cluster/interface'
+import type { AddContent, AddInput } from '@cluster/importer/input'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { createFetchTransport } from '../src/client/fetch-transport.ts'

@@ -1,9 +1,9 @@
 import { rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { diskSpaceOf } from '@cluster/core'
+import { addSourcesOf } from '@cluster/importer/input'
 import {
   addOptionsOf,
-  addSourcesOf,
   type BackupTrailer,
   type CidText,
   type Clock,

@@ -1,4 +1,5 @@
-import { errorText, parseGoBool } from '@cluster/interface'
+import { parseGoBool } from '@cluster/cli'
+import { errorText } from '@cluster/interface'
 import { serviceSchema } from './schema.ts'
 import { isObject, type Json, type JsonObject, type Kind, leaves, setAt, valueAt } from './walk.ts'
 

@@ -1,8 +1,8 @@
 import type { AdminUpload } from '@cluster/account-service'
+import type { AddInput } from '@cluster/importer/input'
 import type {
   AbortOptions,
   AddedOutput,
-  AddInput,
   ChangeOptions,
   Operations,
   PartialAddOptions,

@@ -1,5 +1,6 @@
 /* Exports shared by the Node and browser entry points. */
-export { type AddContent, type AddEntry, type AddInput, PinType } from '@cluster/interface'
+export type { AddContent, AddEntry, AddInput } from '@cluster/importer/input'
+export { PinType } from '@cluster/interface'
 export type { WhoAmI } from '@cluster/interface/api'
 export type { BulkPathChange } from '../contract/bulk-json.ts'
 export type { BulkResult } from './bulk-calls.ts'

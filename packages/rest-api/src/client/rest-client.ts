@@ -1,6 +1,7 @@
+import type { AddInput } from '@cluster/importer/input'
+import { addSourcesOf } from '@cluster/importer/input'
 import type {
   AddedOutput,
-  AddInput,
   AddOptions,
   CidText,
   GlobalPinInfo,
@@ -16,7 +17,7 @@ import type {
   UnixNanos,
   VerifyOptions,
 } from '@cluster/interface'
-import { addSourcesOf, formatTime } from '@cluster/interface'
+import { formatTime } from '@cluster/interface'
 import { ACCOUNT_HEADER, formatStatusFilter, formatTypeFilter, UNKNOWN_SIZES_HEADER } from '@cluster/interface/api'
 import { type AccountCalls, accountCalls } from './account-calls.ts'
 import { AllocationNames, peerNames } from './allocation-names.ts'

@@ -1,6 +1,7 @@
 /** `upload`: one call from a file or a folder to its CID and its URL. */
 
-import { type AddedOutput, type AddInput, type AddOptions, type CidText, PinKey } from '@cluster/interface'
+import type { AddInput } from '@cluster/importer/input'
+import { type AddedOutput, type AddOptions, type CidText, PinKey } from '@cluster/interface'
 import type { UploadOptions } from './plain-upload.ts'
 import { RestError } from './rest-error.ts'
 

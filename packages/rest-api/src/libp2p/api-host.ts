@@ -1,6 +1,7 @@
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
-import { announceListenAddresses, type MultiaddrText } from '@cluster/interface'
+import type { MultiaddrText } from '@cluster/interface'
+import { announceListenAddresses } from '@cluster/runtime/listen-addresses'
 import { identify } from '@libp2p/identify'
 import type { Libp2p, PrivateKey } from '@libp2p/interface'
 import { preSharedKey } from '@libp2p/pnet'

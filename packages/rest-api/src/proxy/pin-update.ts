@@ -6,9 +6,9 @@ import {
   ClusterError,
   defaultPinOptions,
   type Pin,
-  replicationStatusOf,
 } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
+import { replicationStatusOf } from './replication-status.ts'
 
 /** Initial and maximum interval for polling the new pin, with exponential backoff. */
 const POLL_MIN_MS = 50

@@ -1,11 +1,10 @@
 import { inspect } from 'node:util'
 import type { AdminUpload, UploadOptions } from '@cluster/account-service'
+import { type AddInput, addSourcesOf } from '@cluster/importer/input'
 import {
   type AddedOutput,
-  type AddInput,
   type AddOptions,
   addOptionsOf,
-  addSourcesOf,
   findPeer,
   hasPeerIdForm,
   type PartialAddOptions,

@@ -1,5 +1,4 @@
-import type { PartialAddOptions } from './add-options.ts'
-import type { AddSource, FileMetadata } from './ports.ts'
+import type { AddSource, FileMetadata, PartialAddOptions } from '@cluster/interface'
 
 /** Text is encoded as UTF-8. */
 type Chunk = string | ArrayBuffer | ArrayBufferView

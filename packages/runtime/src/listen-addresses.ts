@@ -17,17 +17,3 @@ export function announceListenAddresses<Address extends { type: string; verified
     known().map((address) => (address.type === 'transport' ? { ...address, verified: true } : address))
   return {}
 }
-
-const withoutPeerId = (address: { toString(): string }): string => address.toString().replace(/\/p2p\/[^/]+$/, '')
-
-/** Whether `addresses` contains `address`, ignoring trailing peer IDs. */
-export const isAmong = (addresses: readonly { toString(): string }[], address: { toString(): string }): boolean =>
-  addresses.some((one) => withoutPeerId(one) === withoutPeerId(address))
-
-/**
- * Prevents a libp2p host from dialing its own addresses, as returned by `own`. Other peers may announce an address that
- * this host also has, such as loopback or an address shared by all containers. Dialing it would only reach this host.
- */
-export const selfDialGater = (own: () => readonly { toString(): string }[]) => ({
-  denyDialMultiaddr: (address: { toString(): string }): boolean => isAmong(own(), address),
-})
