@@ -92,6 +92,9 @@ importers:
 
   apps/ctl:
     devDependencies:
+      '@cluster/accounts':
+        specifier: workspace:*
+        version: link:../../packages/accounts
       '@cluster/cli':
         specifier: workspace:*
         version: link:../../packages/cli
@@ -101,6 +104,9 @@ importers:
       '@cluster/gateway':
         specifier: workspace:*
         version: link:../../packages/gateway
+      '@cluster/health':
+        specifier: workspace:*
+        version: link:../../packages/health
       '@cluster/importer':
         specifier: workspace:*
         version: link:../../packages/importer
@@ -181,9 +187,15 @@ importers:
       '@cluster/gateway':
         specifier: workspace:*
         version: link:../../packages/gateway
+      '@cluster/health':
+        specifier: workspace:*
+        version: link:../../packages/health
       '@cluster/host':
         specifier: workspace:*
         version: link:../../packages/host
+      '@cluster/importer':
+        specifier: workspace:*
+        version: link:../../packages/importer
       '@cluster/interface':
         specifier: workspace:*
         version: link:../../packages/interface
@@ -346,6 +358,9 @@ importers:
       '@cluster/interface':
         specifier: workspace:^
         version: link:../interface
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
       '@ipld/dag-cbor':
         specifier: ^10.0.2
         version: 10.0.2
@@ -553,6 +568,9 @@ importers:
       '@cluster/exporter':
         specifier: workspace:^
         version: link:../exporter
+      '@cluster/health':
+        specifier: workspace:^
+        version: link:../health
       '@cluster/importer':
         specifier: workspace:^
         version: link:../importer
@@ -678,19 +696,25 @@ importers:
 
   packages/dashboard:
     dependencies:
+      '@cluster/health':
+        specifier: workspace:^
+        version: link:../health
       '@cluster/interface':
         specifier: workspace:*
         version: link:../interface
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
       fastify:
         specifier: ^5.12.13
         version: 5.12.13
     devDependencies:
+      '@cluster/accounts':
+        specifier: workspace:*
+        version: link:../accounts
       '@cluster/rest-api':
         specifier: workspace:*
         version: link:../rest-api
-      '@cluster/runtime':
-        specifier: workspace:*
-        version: link:../runtime
       '@cluster/testkit':
         specifier: workspace:*
         version: link:../testkit
@@ -709,6 +733,9 @@ importers:
       '@cluster/interface':
         specifier: workspace:^
         version: link:../interface
+      '@cluster/runtime':
+        specifier: workspace:^
+        version: link:../runtime
       '@ipld/car':
         specifier: ^5.5.0
         version: 5.5.0
@@ -789,6 +816,15 @@ importers:
       ipfs-unixfs:
         specifier: 13.1.1
         version: 13.1.1
+
+  packages/health:
+    dependencies:
+      '@cluster/accounts':
+        specifier: workspace:^
+        version: link:../accounts
+      '@cluster/interface':
+        specifier: workspace:^
+        version: link:../interface
 
   packages/host:
     dependencies:
@@ -929,9 +965,6 @@ importers:
       '@multiformats/multiaddr':
         specifier: ^13.0.3
         version: 13.0.3
-      multiformats:
-        specifier: ^14.0.8
-        version: 14.0.8
       zod:
         specifier: ^4.7.4
         version: 4.7.4
@@ -939,6 +972,9 @@ importers:
       '@cluster/testkit-base':
         specifier: workspace:*
         version: link:../testkit-base
+      multiformats:
+        specifier: ^14.0.8
+        version: 14.0.8
 
   packages/ipfs-connector:
     dependencies:
@@ -1116,6 +1152,9 @@ importers:
       '@cluster/connector-kit':
         specifier: workspace:^
         version: link:../connector-kit
+      '@cluster/health':
+        specifier: workspace:^
+        version: link:../health
       '@cluster/interface':
         specifier: workspace:^
         version: link:../interface
@@ -1386,6 +1425,9 @@ importers:
 
   packages/rest-api:
     dependencies:
+      '@cluster/accounts':
+        specifier: workspace:^
+        version: link:../accounts
       '@cluster/importer':
         specifier: workspace:^
         version: link:../importer
@@ -1490,9 +1532,15 @@ importers:
       '@cluster/interface':
         specifier: workspace:^
         version: link:../interface
+      '@multiformats/multiaddr':
+        specifier: ^13.0.3
+        version: 13.0.3
       lru-cache:
         specifier: ^11.6.15
         version: 11.6.15
+      multiformats:
+        specifier: ^14.0.8
+        version: 14.0.8
       socks:
         specifier: ^2.8.11
         version: 2.8.11
@@ -1584,6 +1632,9 @@ importers:
       '@cluster/core':
         specifier: workspace:^
         version: link:../core
+      '@cluster/health':
+        specifier: workspace:^
+        version: link:../health
       '@cluster/interface':
         specifier: workspace:^
         version: link:../interface
@@ -1648,6 +1699,9 @@ importers:
       '@cluster/ctl':
         specifier: workspace:*
         version: link:../../apps/ctl
+      '@cluster/health':
+        specifier: workspace:*
+        version: link:../../packages/health
       '@cluster/interface':
         specifier: workspace:*
         version: link:../../packages/interface
@@ -1753,6 +1807,9 @@ importers:
       '@cluster/ctl':
         specifier: workspace:*
         version: link:../apps/ctl
+      '@cluster/health':
+        specifier: workspace:*
+        version: link:../packages/health
       '@cluster/interface':
         specifier: workspace:*
         version: link:../packages/interface
