@@ -2,8 +2,8 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { VARIABLES } from '@cluster/service/harness'
 import { openApiDocument } from '@cluster/rest-api/harness'
+import { VARIABLES } from '@cluster/service/harness'
 
 interface Document {
   readonly paths: Record<string, Record<string, { readonly parameters?: readonly { readonly name: string }[] }>>

@@ -1,7 +1,5 @@
-import { type CidText, isEverywhere, type Pin } from './pin.ts'
+import type { CidText, Pin } from './pin.ts'
 import { PinKey, wordsOf } from './pin-kinds.ts'
-import { replicasIn, replicationOf } from './replication.ts'
-import { type GlobalPinInfo, TrackerStatus } from './status.ts'
 
 /** The CID that will replace this pin, or undefined if it is not being replaced. */
 export function successorOf(pin: Pick<Pin, 'cid' | 'metadata'>): CidText | undefined {

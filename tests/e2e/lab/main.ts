@@ -48,9 +48,7 @@ async function run(kubo: boolean, chosen: readonly string[]): Promise<ReadonlyMa
     row.add(test)
     rows.set(test.fullName, row)
   }
-  const files = kubo
-    ? ['networks.kubo']
-    : ['tests/e2e/test/networks.e2e', 'tests/e2e/test/hosts', 'tests/e2e/test/nat']
+  const files = kubo ? ['networks.kubo'] : ['tests/e2e/test/networks.e2e', 'tests/e2e/test/hosts', 'tests/e2e/test/nat']
   const vitest = await startVitest('test', files, {
     root: join(import.meta.dirname, '../../..'),
     project: kubo ? ['kubo'] : ['e2e', 'timed'],
