@@ -1,5 +1,5 @@
 /**
- * The domain model shared by all packages: pins, peers, statuses, the ports between components, and the error table.
+ * The contracts between the packages: pins, peers, statuses, the ports between components, and the error table.
  *
  * @example
  * ```ts
