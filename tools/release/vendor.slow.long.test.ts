@@ -4,9 +4,10 @@ import { cp, mkdir, readdir, readFile, realpath, rename, rm, writeFile } from 'n
 import { createServer } from 'node:http'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { FakeKubo, freePort } from '@cluster/testkit'
+import { FakeKubo, freePort, hasCommit, Kubo, kuboMissing, LAST_RELEASE, needs, skipFor } from '@cluster/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { librariesOf, manifestOf, PNPM } from './packages.ts'
+import { type Example, readmeIn, readmesAt } from './readmes.ts'
 import { LOOPBACK, ROOT, sandbox } from './sandbox.ts'
 
 /* Tests the libraries as users install them: packed by `tools/vendor`, in projects outside the checkout. */
@@ -19,19 +20,24 @@ afterAll(() => kubo[Symbol.asyncDispose]())
 const { at, env, runIn } = await sandbox({ KUBO: kubo.api, FOLDER: 'data' })
 
 const libraries = await librariesOf(ROOT)
-const readmes = await Promise.all(
-  [...libraries].map(async ([name, folder]) => {
-    const text = await readFile(join(folder, 'README.md'), 'utf8')
-    const lines = text.match(/(?<=tools\/vendor npm install )[^#`\n]*|(?<=npm install )(?!@cluster)[^#`\n]*/g) ?? []
-    const examples = [...text.matchAll(/```(js|ts)\n([\s\S]*?)```/g)].map(([, language = '', code = ''], i) => ({
-      name: `${basename(folder)}-${i}`,
-      language,
-      code,
-    }))
-    return { name, text, examples, installs: lines.flatMap((line) => line.trim().split(' ')) }
-  }),
-)
-const examples = readmes.flatMap((readme) => readme.examples)
+const readmes = [...libraries].map(([name, folder]) => ({ name, ...readmeIn(folder) }))
+const hasHistory = hasCommit(LAST_RELEASE)
+const releasedReadmes = hasHistory ? readmesAt(LAST_RELEASE) : []
+/** The examples of today, and those of the last release that have been changed or removed since. */
+const examples = [...readmes, ...releasedReadmes]
+  .flatMap((readme) => readme.examples)
+  .filter((example, i, all) => all.findIndex(({ code }) => code === example.code) === i)
+const withKubo = skipFor(await kuboMissing())
+
+/** These snippets leave their context out, or need a cluster on the default port. So only their types are checked. */
+const isFragment = ({ name, language }: Example) => /(rest-api|dashboard)-\d+$/.test(name) && language === 'ts'
+const FRAGMENT_CONTEXT = `
+  declare const client: import('@cluster/rest-api/client').RestClient
+  declare const PinType: typeof import('@cluster/interface').PinType
+  declare const app: import('fastify').FastifyInstance
+  declare const address: string
+  declare const cluster: never, api: never, clock: never, logger: never`
+const needsKubo = ({ code }: Example) => code.includes('kuboAddress')
 
 /** The requests to the registry of the `@cluster` scope, which has no packages. */
 const requests: string[] = []
@@ -77,9 +83,15 @@ async function neededBy(modules: string, name: string, found = new Set<string>()
   return [...found]
 }
 
-it.each(readmes)('the README of $name installs the packages of ours that it imports', ({ name, text, installs }) => {
+it.each(readmes)('the README of $name installs the packages of ours that it imports', ({ text, installs }) => {
   const imported = text.match(/(?<= from ')@cluster\/[\w-]+/g) ?? []
-  expect([name, ...imported].filter((each) => !installs.includes(each))).toEqual([])
+  expect(imported.filter((each) => !installs.includes(each))).toEqual([])
+})
+
+it('the examples of the last release are among those that run', needs('the git history', hasHistory), () => {
+  const released = releasedReadmes.flatMap((readme) => readme.examples.map(({ code }) => code))
+  expect(released.length).toBeGreaterThanOrEqual(releasedReadmes.length || 1)
+  expect(examples.map(({ code }) => code)).toEqual(expect.arrayContaining(released))
 })
 
 it.each([
@@ -135,28 +147,34 @@ describe('with everything that the READMEs install', () => {
     const lockfile = await readFile(join(ROOT, 'pnpm-lock.yaml'), 'utf8')
     const versionsOf = (name: string) => lockfile.match(new RegExp(`(?<=^  '?${name}@)[\\d.]+(?='?:$)`, 'gm'))
     const newest = (name: string) => versionsOf(name)?.sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]
-    const names = [...new Set(readmes.flatMap(({ installs }) => installs))]
-    const specs = names.map((name) => (libraries.has(name) ? name : `${name}@${newest(name)}`))
+    const names = new Set([
+      ...libraries.keys(),
+      ...[...readmes, ...releasedReadmes].flatMap(({ installs }) => installs),
+    ])
+    const specs = [...names].map((name) => (libraries.has(name) ? name : `${name}@${newest(name) ?? 'latest'}`))
     // This uses pnpm, because npm needs five times as much CPU.
     await runIn(await newProject('all'), VENDOR, PNPM, ...PNPM_ADD, '--allow-build=yarn', ...specs)
     expect(requests).toEqual([])
   })
 
-  // The REST API's snippets are fragments of the programs that are tested below. The Kubo example has its own test.
-  const programs = examples.filter(
-    ({ name, language, code }) =>
-      !(/^(rest-api|dashboard)/.test(name) && language === 'ts') && !code.includes('kuboAddress'),
-  )
-  it.each(programs)('the example $name prints what its comments say', async ({ name, language, code }) => {
+  const programs = examples.filter((example) => !isFragment(example) && !needsKubo(example))
+  it.each(programs)('the example $name prints what its comments say', async ({ name, isFirst, language, code }) => {
     const folder = join(project, name)
     await mkdir(folder)
     const printed = await runCode(folder, code + callOf(code), language)
     const promised = promisedBy(code)
     // The first example is also that of index.ts. It must state its output, and work again with the files that it left.
-    const isFirst = name.endsWith('-0')
     if (isFirst || promised.length > 0) expect(printed).toEqual(promised)
     else expect(printed).not.toEqual([''])
     if (isFirst && (await readdir(folder)).length > 1) expect(await runCode(folder, code, language)).toEqual(promised)
+  })
+
+  it.for(examples.filter(needsKubo))('the example $name pins a block of Kubo', withKubo, async (example) => {
+    const folder = join(project, example.name)
+    await mkdir(folder)
+    await using source = await Kubo.start()
+    const code = `${example.code}await run('${source.api}', 'data', console.log)\n`
+    expect(await runCode(folder, code, example.language)).toEqual(['1 block', expect.stringMatching(/ is pinned$/)])
   })
 
   it('raft: a MemoryState keeps a Map, a Set, a Date and bytes across a snapshot and a restart', async () => {
@@ -200,15 +218,19 @@ describe('with everything that the READMEs install', () => {
     expect((await neededBy(modules, '@cluster/kubo-connector')).join()).not.toMatch(/libp2p|level/)
   })
 
-  it('the types of all exports check without skipLibCheck', async () => {
+  it('the types of all exports, and of the fragments, check without skipLibCheck', async () => {
     const manifests = await Promise.all([...libraries.keys()].map((name) => manifestOf(join(modules, name))))
     const imports = manifests
       .flatMap(({ name, exports = {} }) => Object.keys(exports).map((path) => join(name, path)))
       .filter((name) => !name.endsWith('/testing'))
       .map((name, i) => `import type * as m${i} from '${name}'\n`)
     await writeFile(join(project, 'types.ts'), imports.join(''))
+    await writeFile(join(project, 'context.d.ts'), FRAGMENT_CONTEXT)
+    const fragments = examples.filter(isFragment)
+    for (const { name, code } of fragments) await writeFile(join(project, `${name}.mts`), code)
+    const files = ['types.ts', 'context.d.ts', ...fragments.map(({ name }) => `${name}.mts`)]
     const flags = ['--module', 'nodenext', '--target', 'es2024', '--strict', '--noEmit', '--singleThreaded']
     const types = ['--types', 'node', '--typeRoots', join(ROOT, 'node_modules/@types')]
-    expect(await runIn(project, join(ROOT, 'node_modules/.bin/tsc'), ...flags, ...types, 'types.ts')).toBe('')
+    expect(await runIn(project, join(ROOT, 'node_modules/.bin/tsc'), ...flags, ...types, ...files)).toBe('')
   })
 })

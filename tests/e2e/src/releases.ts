@@ -1,4 +1,4 @@
-import { execFile, spawnSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, realpath, rm, symlink } from 'node:fs/promises'
 import { basename, delimiter, join } from 'node:path'
@@ -8,18 +8,11 @@ import type { Programs } from './command.ts'
 const ROOT = join(import.meta.dirname, '../../..')
 const CACHE = join(import.meta.dirname, '../.cache')
 
-/** The commit of the last release, 2.0.0. */
-export const LAST_RELEASE = '4ecf96fae'
-
 const BUILD = `
 git -C "$1" archive "$2" | tar -x
 pnpm install --frozen-lockfile --ignore-scripts
 PATH=$PWD/node_modules/.bin:$PATH
 for app in packages/dashboard apps/ctl apps/service; do (cd $app && node build.ts); done`
-
-/** False in a shallow clone, and without git. */
-export const hasCommit = (commit: string): boolean =>
-  spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status === 0
 
 /** Builds a commit in a new directory and links `link` to it, so that test files can do so at the same time. */
 async function build(commit: string, link: string): Promise<void> {

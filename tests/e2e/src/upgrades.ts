@@ -1,9 +1,8 @@
-import { needs } from '@cluster/testkit'
+import { hasCommit, needs } from '@cluster/testkit'
 import { expect } from 'vitest'
 import type { Programs } from './command.ts'
 import { pageText } from './pages.ts'
 import type { Peer } from './peer.ts'
-import { hasCommit } from './releases.ts'
 
 /** The options of a test that builds an earlier release. */
 export const inHistory = (commit: string) => ({

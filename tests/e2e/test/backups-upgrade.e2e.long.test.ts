@@ -1,3 +1,4 @@
+import { LAST_RELEASE } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { ADMIN, adminOf, newAccount, WITH_ADMIN } from '../src/accounts.ts'
 import { Backup, BULK_BYTES, packBytes, type Route } from '../src/backups.ts'
@@ -5,7 +6,7 @@ import { leaderOf, within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { CTL, type Programs } from '../src/command.ts'
 import type { Peer } from '../src/peer.ts'
-import { LAST_RELEASE, releaseAt } from '../src/releases.ts'
+import { releaseAt } from '../src/releases.ts'
 import { inHistory } from '../src/upgrades.ts'
 
 const options = inHistory(LAST_RELEASE)

@@ -1,7 +1,6 @@
-import { skipFor } from '@cluster/testkit'
+import { LAST_RELEASE, skipFor } from '@cluster/testkit'
 import { describe, expect, inject, it } from 'vitest'
 import { monthObstacle, runMonth } from '../month/month.ts'
-import { LAST_RELEASE } from '../src/releases.ts'
 import { inHistory } from '../src/upgrades.ts'
 
 const options = { ...inHistory(LAST_RELEASE), timeout: 3_600_000 }

@@ -1,9 +1,9 @@
-import { eventually, Kubo, kuboMissing, skipFor } from '@cluster/testkit'
+import { eventually, Kubo, kuboMissing, LAST_RELEASE, skipFor } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { TestCluster } from '../src/cluster.ts'
 import { file, labelsOf } from '../src/contents.ts'
 import { addText, cidOf, expectPins, pin, pinnedEverywhere } from '../src/pins.ts'
-import { LAST_RELEASE, releaseAt } from '../src/releases.ts'
+import { releaseAt } from '../src/releases.ts'
 import { type Machine, untilLeasesEnd } from '../src/stored-blocks.ts'
 import { inHistory, upgrade } from '../src/upgrades.ts'
 import {
