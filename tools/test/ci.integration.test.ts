@@ -24,7 +24,7 @@ it('.ci/run names all that it cannot install, and how to get it', needs('bash', 
     encoding: 'utf8',
   })
   expect(stderr).toContain('npx: install Node')
-  expect(stderr).toMatch(/chromium .*use Debian/)
+  expect(stderr).toMatch(/chromium-headless-shell .*use Debian/)
   expect(stderr).toMatch(/etcd go helm .*install micromamba/)
   expect(status).toBe(1)
 })

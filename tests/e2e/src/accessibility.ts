@@ -13,7 +13,11 @@ interface Violation {
 
 /** The serious accessibility violations on a page. */
 export async function violationsOn(page: Page): Promise<readonly string[]> {
-  const found = await page.evaluate<Violation[]>(`${AXE}; axe.run().then(({ violations }) => violations)`)
+  if (await page.evaluate(`typeof axe === 'undefined'`)) await page.evaluate(AXE)
+  // Without `resultTypes`, axe spends a third of its time describing the elements that have passed.
+  const found = await page.evaluate<Violation[]>(
+    `axe.run({ resultTypes: ['violations'] }).then(({ violations }) => violations)`,
+  )
   return found
     .filter(({ impact }) => impact === 'serious' || impact === 'critical')
     .map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`)

@@ -5,7 +5,9 @@ import { delimiter, join } from 'node:path'
 import { needs } from '@cluster/testkit'
 import { type Browser, chromium } from 'playwright-core'
 
-const NAMES = ['chromium', 'chromium-browser', 'google-chrome']
+/** The headless shell is preferred. It has no toolbars to render, so a page costs about half as much CPU. */
+const NAMES = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome']
+const FOLDERS = (process.env.PATH ?? '').split(delimiter)
 
 const isProgram = (file: string): boolean => {
   try {
@@ -17,10 +19,7 @@ const isProgram = (file: string): boolean => {
 }
 
 /** The path of Chromium, if it is installed. */
-export const CHROMIUM = (process.env.PATH ?? '')
-  .split(delimiter)
-  .flatMap((folder) => NAMES.map((name) => join(folder, name)))
-  .find(isProgram)
+export const CHROMIUM = NAMES.flatMap((name) => FOLDERS.map((folder) => join(folder, name))).find(isProgram)
 
 export const NEEDS_CHROMIUM = needs('Chromium on the PATH', CHROMIUM !== undefined)
 
