@@ -10,6 +10,13 @@ import { TestCluster } from '../src/cluster.ts'
 import { expectImage, PNG } from '../src/images.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf } from '../src/pins.ts'
+import './dashboard/accounts-suite.ts'
+import './dashboard/cluster-suite.ts'
+import './dashboard/current-suite.ts'
+import './dashboard/large-suite.ts'
+import './dashboard/names-suite.ts'
+import './dashboard/pins-suite.ts'
+import './dashboard/remote-suite.ts'
 
 const USER = { user: 'alice', password: 'correct horse' }
 const AUTH = { authorization: `Basic ${btoa(`${USER.user}:${USER.password}`)}` }

@@ -3,11 +3,11 @@ import { createClient } from '@cluster/rest-api/client'
 import { eventually, FakeKubo } from '@cluster/testkit'
 import type { Page } from 'playwright-core'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { violationsOn } from '../src/accessibility.ts'
-import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
-import { TestCluster } from '../src/cluster.ts'
-import type { Peer } from '../src/peer.ts'
-import { cidOf, pinnedEverywhere } from '../src/pins.ts'
+import { violationsOn } from '../../src/accessibility.ts'
+import { NEEDS_CHROMIUM, openBrowser } from '../../src/browser.ts'
+import { TestCluster } from '../../src/cluster.ts'
+import type { Peer } from '../../src/peer.ts'
+import { cidOf, pinnedEverywhere } from '../../src/pins.ts'
 
 /** Every view has its layout for large clusters from 11 peers on. For 100 peers, see docs/internals/testing.md#long-runs. */
 const PEERS = Number(process.env.DASHBOARD_PEERS ?? 11)

@@ -2,12 +2,12 @@ import { createClient, type RestClient, startSharing } from '@cluster/rest-api/c
 import { eventually, SeededRandom } from '@cluster/testkit'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
-import { TestCluster } from '../src/cluster.ts'
-import { expectTidy, USER, visit, WITH_USER } from '../src/dashboard-visit.ts'
-import { enableGateway } from '../src/gateway.ts'
-import type { Peer } from '../src/peer.ts'
-import { flipBit } from '../src/stored-blocks.ts'
+import { NEEDS_CHROMIUM, openBrowser } from '../../src/browser.ts'
+import { TestCluster } from '../../src/cluster.ts'
+import { expectTidy, USER, visit, WITH_USER } from '../../src/dashboard-visit.ts'
+import { enableGateway } from '../../src/gateway.ts'
+import type { Peer } from '../../src/peer.ts'
+import { flipBit } from '../../src/stored-blocks.ts'
 
 describe('the dashboard shows only what is current', NEEDS_CHROMIUM, () => {
   let cluster: TestCluster

@@ -2,12 +2,12 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { violationsOn } from '../src/accessibility.ts'
-import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
-import { TestCluster } from '../src/cluster.ts'
-import { expectFits } from '../src/layout.ts'
-import type { Peer } from '../src/peer.ts'
-import { addText, allocations, unpin } from '../src/pins.ts'
+import { violationsOn } from '../../src/accessibility.ts'
+import { NEEDS_CHROMIUM, openBrowser } from '../../src/browser.ts'
+import { TestCluster } from '../../src/cluster.ts'
+import { expectFits } from '../../src/layout.ts'
+import type { Peer } from '../../src/peer.ts'
+import { addText, allocations, unpin } from '../../src/pins.ts'
 
 const VERSIONS = 7
 const UPLOADS = ['letter.docx', 'tax return 2026.pdf', 'holiday.jpg']

@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto'
 import { skipFor } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
-import { LabCluster } from '../lab/cluster.ts'
-import { labObstacle } from '../lab/namespace.ts'
-import { NEEDS_CHROMIUM, openBrowser, openBrowserOn } from '../src/browser.ts'
-import { NEEDS_CADDY, startCaddy } from '../src/caddy.ts'
-import { TestCluster } from '../src/cluster.ts'
-import { expectTidy, saved, visit, WITH_USER } from '../src/dashboard-visit.ts'
-import { enableGateway } from '../src/gateway.ts'
-import { freePorts } from '../src/ports.ts'
+import { LabCluster } from '../../lab/cluster.ts'
+import { labObstacle } from '../../lab/namespace.ts'
+import { NEEDS_CHROMIUM, openBrowser, openBrowserOn } from '../../src/browser.ts'
+import { NEEDS_CADDY, startCaddy } from '../../src/caddy.ts'
+import { TestCluster } from '../../src/cluster.ts'
+import { expectTidy, saved, visit, WITH_USER } from '../../src/dashboard-visit.ts'
+import { enableGateway } from '../../src/gateway.ts'
+import { freePorts } from '../../src/ports.ts'
 
 const obstacle = await labObstacle()
 const FILE = { name: 'Grüße 2026.bin', bytes: randomBytes(1_500_000) }

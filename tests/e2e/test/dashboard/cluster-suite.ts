@@ -3,11 +3,11 @@ import { createClient, type RestClient } from '@cluster/rest-api/client'
 import { eventually } from '@cluster/testkit'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { violationsOn } from '../src/accessibility.ts'
-import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
-import { TestCluster } from '../src/cluster.ts'
-import { showLargeCluster } from '../src/large-cluster.ts'
-import type { Peer } from '../src/peer.ts'
+import { violationsOn } from '../../src/accessibility.ts'
+import { NEEDS_CHROMIUM, openBrowser } from '../../src/browser.ts'
+import { TestCluster } from '../../src/cluster.ts'
+import { showLargeCluster } from '../../src/large-cluster.ts'
+import type { Peer } from '../../src/peer.ts'
 
 const USER = { user: 'alice', password: 'correct horse' }
 const AUTH = { authorization: `Basic ${btoa(`${USER.user}:${USER.password}`)}` }
