@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { expect, it } from 'vitest'
 import { NEEDS_CHROMIUM, openBrowser } from '../src/browser.ts'
-import { expectTidy, saved, visit, WITH_USER } from '../src/dashboard-visit.ts'
+import { AS_USER, DashboardTab, WITH_USER } from '../src/dashboard-tab.ts'
 import { PeerWithKubo } from '../src/peer-with-kubo.ts'
 import { freePorts } from '../src/ports.ts'
 
@@ -13,35 +13,37 @@ it('the dashboard of a peer with Kubo shares, collects and verifies content', NE
   })
   const { peer, kubo } = one
   await using browser = await openBrowser()
-  const { page, logIn, open, press, see, share } = await visit(browser, `${peer.restUrl}/ui/`)
-  await logIn()
-  await see('Cluster is healthy')
+  await using ui = (await DashboardTab.create(browser)).connect(peer.restUrl, AS_USER)
+  const { page } = ui
+  await ui.open('')
+  await ui.see('Cluster is healthy')
 
-  const file = { name: 'report.bin', bytes: randomBytes(3_000_000) }
-  await open('add')
-  const url = await share(file.name, file.bytes)
-  await page.getByRole('link', { name: 'View pin' }).click()
-  expect(await saved(page, () => page.locator('.files a').click())).toEqual(file)
+  const file = { name: 'report.bin', bytes: randomBytes(1_100_000) }
+  await ui.openUploadForm()
+  await ui.upload(file)
+  const url = await ui.share(file.name)
+  await ui.press('Done')
+  await ui.follow('View pin')
+  const { name, bytes } = await ui.download(page.locator('.files a'))
+  expect([name, bytes.equals(file.bytes)]).toEqual([file.name, true])
   const cid = /\/pins\/(\w+)/.exec(page.url())?.[1] ?? ''
+  await ui.open(`peers/${peer.id}`)
+  await ui.see((await kubo.ipfs('id', '-f', '<id>')).trim(), '1 pin would be unavailable')
   expect(await kubo.ipfs('pin', 'ls', cid)).toContain('recursive')
-  await open(`peers/${peer.id}`)
-  await see((await kubo.ipfs('id', '-f', '<id>')).trim())
-  await see('1 pin would be unavailable')
-  await expectTidy(page, 'kubo-peer')
+  await ui.expectTidy('kubo-peer')
 
   await kubo.ipfs('add', '--pin=false', await one.file('garbage'))
-  await open('tools')
-  await press('Collect garbage')
-  await page.getByRole('dialog').getByRole('button', { name: 'Collect garbage' }).click()
-  await see(/Removed [1-9]\d* blocks?.* on 1 peer/)
+  await ui.open('tools')
+  await ui.pressAndConfirm('Collect garbage')
+  await ui.see(/Removed [1-9]\d* blocks?.* on 1 peer/)
   expect(Buffer.from(await (await fetch(url)).arrayBuffer()).equals(file.bytes)).toBe(true)
 
   await page.getByLabel('Read every block').check()
-  await press('Verify')
-  await see('No fault was found on 1 peer.')
+  await ui.press('Verify')
+  await ui.see('No fault was found on 1 peer.')
   await kubo.damage((await kubo.ipfs('refs', cid)).split('\n')[0] ?? '')
-  await press('Verify')
-  await see(/does not match its hash.*add the content again/)
+  await ui.press('Verify')
+  await ui.see(/does not match its hash.*add the content again/)
   expect(await page.getByText('being repaired').count()).toBe(0)
-  await expectTidy(page, 'kubo-tools')
+  await ui.expectTidy('kubo-tools')
 })
