@@ -344,15 +344,6 @@ groups:
           summary: "{{ $labels.peer_id }}: At least half of the peers do not hear from a member, although Prometheus has no failed scrape of it. With crdt, the alert ends after an hour."
           description: "Run `ipfs-cluster-service doctor` on that peer. Start it, or open port 9096 between the machines."
           runbook_url: docs/operations/runbook.md#clusterpeerunreachable
-      - alert: ClusterConditionsMissing
-        expr: |-
-          ipfscluster_pins_under_replicated unless on (cluster, namespace, service, job, instance) ipfscluster_condition
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: "{{ $labels.instance }}: A peer exports no conditions, so most of these rules do not cover it."
-          description: "Upgrade the peer, or use the rules of its release."
-          runbook_url: docs/operations/runbook.md#clusterconditionsmissing
       - alert: ClusterDiskFull
         expr: |-
           predict_linear(ipfscluster_ipfs_free_bytes[3d], 14 * 86400) < 0 and ipfscluster_ipfs_free_bytes / ipfscluster_ipfs_capacity_bytes < 0.5
