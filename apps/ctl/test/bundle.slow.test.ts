@@ -32,8 +32,8 @@ describe('the bundled program', () => {
     const { sources }: { sources: string[] } = JSON.parse(readFileSync(join(root, 'dist/program.cjs.map'), 'utf8'))
     expect(sources.length).toBeGreaterThan(100)
     expect(sources.filter((source) => /node_modules\/(@?libp2p|@chainsafe|zod|socks)\b/.test(source))).toEqual([])
-    // Its `disk` entry only walks folders, and builds no blocks.
-    expect(sources.filter((source) => /packages\/importer\/(?!src\/disk\/)/.test(source))).toEqual([])
+    // Its entries `disk` and `input` only list what to upload, and build no blocks.
+    expect(sources.filter((source) => /packages\/importer\/(?!src\/(disk\/|add-input))/.test(source))).toEqual([])
   })
 
   // esbuild escapes strings, but not regular expressions.
