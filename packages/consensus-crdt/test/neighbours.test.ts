@@ -1,5 +1,6 @@
 import { BITSWAP_PROTOCOL } from '@cluster/bitswap'
-import { fakePeer, MemoryLogger, settle, systemRandom, VirtualClock } from '@cluster/testkit'
+import { systemRandom } from '@cluster/runtime'
+import { fakePeer, MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Neighbours } from '../src/neighbours.ts'
 

@@ -1,6 +1,7 @@
 import { createHost, type Host } from '@cluster/host'
 import { type PeerNetwork, pinOf } from '@cluster/interface'
-import { eventually, fakePeer, MemoryLogger, systemClock, systemRandom } from '@cluster/testkit'
+import { systemClock, systemRandom } from '@cluster/runtime'
+import { eventually, fakePeer, MemoryLogger } from '@cluster/testkit'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { type CrdtSettings, crdtConsensus } from '../src/index.ts'

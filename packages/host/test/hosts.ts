@@ -1,6 +1,7 @@
 import type { Clock, MultiaddrText, PeerId } from '@cluster/interface'
 import { AddressBook, defaultConnectionsConfig, PeerConnections } from '@cluster/peerstore'
-import { MemoryLogger, SeededRandom, systemClock } from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { MemoryLogger, SeededRandom } from '@cluster/testkit'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import type { PrivateKey } from '@libp2p/interface'
 import {

@@ -1,7 +1,8 @@
 import { pinOf } from '@cluster/interface'
 import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embedded'
 import { stream, tree } from '@cluster/ipfs-connector/testing'
-import { MemoryLogger, systemClock } from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { MemoryLogger } from '@cluster/testkit'
 
 /** Adds and pins trees until the test kills it, printing each tree's number once it is pinned. */
 const config = embeddedConfig.parse({

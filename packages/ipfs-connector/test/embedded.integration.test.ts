@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { rawBlock, releasing } from '@cluster/connector-kit/testing'
 import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embedded'
 import { connectorSuite } from '@cluster/ipfs-connector/testing'
-import { eventually, MemoryLogger, systemClock } from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { eventually, MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 
 async function openTwo(pinTimeoutMs = 2_000) {

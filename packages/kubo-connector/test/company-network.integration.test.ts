@@ -1,6 +1,7 @@
 import { rawBlock, stream } from '@cluster/connector-kit/testing'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
-import { FakeKubo, MemoryLogger, systemClock, TestProxy } from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { FakeKubo, MemoryLogger, TestProxy } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
 
 function connect(address: string, proxy: TestProxy): KuboConnector {

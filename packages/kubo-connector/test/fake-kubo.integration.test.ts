@@ -1,6 +1,7 @@
 import { connectorSuite } from '@cluster/connector-kit/testing'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
-import { FakeKubo, MemoryLogger, systemClock } from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { FakeKubo, MemoryLogger } from '@cluster/testkit'
 import { describe } from 'vitest'
 
 describe('Kubo connector with a fake Kubo', () => {

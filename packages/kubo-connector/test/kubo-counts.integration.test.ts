@@ -1,7 +1,8 @@
 import { rawBlock } from '@cluster/connector-kit/testing'
 import { pinOf } from '@cluster/interface'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
-import { FakeKubo, MemoryLogger, systemClock } from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { FakeKubo, MemoryLogger } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 
 const cids = Array.from({ length: 100 }, (_, i) => rawBlock(`pin ${i}`).cid)

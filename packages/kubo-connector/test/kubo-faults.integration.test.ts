@@ -1,8 +1,9 @@
 import { node, rawBlock, stream } from '@cluster/connector-kit/testing'
 import { type Block, type Clock, IpfsPinStatus, type PinProgress, pinOf } from '@cluster/interface'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
+import { systemClock } from '@cluster/runtime'
 import { parseCid } from '@cluster/runtime/forms'
-import { eventually, FakeKubo, MemoryLogger, settle, systemClock, VirtualClock } from '@cluster/testkit'
+import { eventually, FakeKubo, MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 
 const open = async (clock: Clock = systemClock, config: Record<string, unknown> = {}) => {

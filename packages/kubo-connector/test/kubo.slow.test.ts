@@ -1,6 +1,7 @@
 import { connectorSuite, rawBlock, stream } from '@cluster/connector-kit/testing'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/kubo-connector'
-import { eventually, Kubo, kuboMissing, MemoryLogger, skipFor, systemClock } from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { eventually, Kubo, kuboMissing, MemoryLogger, skipFor } from '@cluster/testkit'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'

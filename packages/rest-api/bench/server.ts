@@ -5,7 +5,8 @@
 import { Readable } from 'node:stream'
 import { type Logger, pinOf } from '@cluster/interface'
 import { ROUTES, storedPin } from '@cluster/interface/api'
-import { FakeClusterApi, systemClock } from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { FakeClusterApi } from '@cluster/testkit'
 import { fastify } from 'fastify'
 import { createRestServer, restApiConfig } from '../src/index.ts'
 

@@ -1,5 +1,6 @@
 import { pinOf } from '@cluster/interface'
-import { FakeClusterApi, FakeKubo, systemClock } from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { FakeClusterApi, FakeKubo } from '@cluster/testkit'
 import { type FastifyInstance, fastify } from 'fastify'
 import { expect, onTestFinished, test } from 'vitest'
 import { restApi } from '../src/index.ts'

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import type { Duplex } from 'node:stream'
-import { eventually, SlowLink, systemClock } from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { eventually, SlowLink } from '@cluster/testkit'
 import type { Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { expect, onTestFinished, test } from 'vitest'

@@ -1,5 +1,6 @@
 import type { AddSource, UploadPart } from '@cluster/interface'
-import { Channel, eventually, VirtualClock, yieldToEventLoop } from '@cluster/testkit'
+import { Channel, yieldToEventLoop } from '@cluster/runtime'
+import { eventually, VirtualClock } from '@cluster/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { parseUploadParts } from '../src/add/upload-parts.ts'
 import { readAhead } from '../src/client/read-ahead.ts'

@@ -1,6 +1,7 @@
 import { type Clock, ClusterError } from '@cluster/interface'
 import { bytes, empty, int, text } from '@cluster/msgpack'
-import { eventually, MemoryLogger, systemClock } from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { eventually, MemoryLogger } from '@cluster/testkit'
 import type { Libp2p } from '@libp2p/interface'
 import { expect } from 'vitest'
 import {

@@ -1,5 +1,6 @@
 import { text } from '@cluster/msgpack'
-import { eventually, systemClock, VirtualClock } from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { eventually, VirtualClock } from '@cluster/testkit'
 import type { Stream } from '@libp2p/interface'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'

@@ -1,4 +1,3 @@
-export * from '@cluster/runtime'
 export * from '@cluster/testkit-base'
 export * from './cases.ts'
 export * from './cids.ts'

@@ -1,4 +1,5 @@
-import { eventually, MemoryLogger, SeededRandom, systemClock } from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { eventually, MemoryLogger, SeededRandom } from '@cluster/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { RaftNode } from '../../src/node/raft-node.ts'
 import { FileStorage } from '../../src/storage/file-storage.ts'

@@ -1,5 +1,6 @@
 import { Writer } from '@cluster/msgpack'
-import { eventually, MemoryLogger, SeededRandom, systemClock, VirtualClock } from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { eventually, MemoryLogger, SeededRandom, VirtualClock } from '@cluster/testkit'
 import type { Stream } from '@libp2p/interface'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Entry, Request, Response } from '../../src/core/types.ts'

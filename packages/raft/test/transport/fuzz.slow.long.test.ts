@@ -1,13 +1,6 @@
 import { written } from '@cluster/msgpack'
-import {
-  eventually,
-  MemoryLogger,
-  misuse,
-  SeededRandom,
-  systemClock,
-  usedMemory,
-  withDamagedTail,
-} from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { eventually, MemoryLogger, misuse, SeededRandom, usedMemory, withDamagedTail } from '@cluster/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import type { Request } from '../../src/core/types.ts'
 import { RaftNode } from '../../src/node/raft-node.ts'

@@ -1,4 +1,5 @@
-import { MemoryLogger, systemClock } from '@cluster/testkit'
+import { systemClock } from '@cluster/runtime'
+import { MemoryLogger } from '@cluster/testkit'
 import { transportSuite } from '../../src/testing/transport-suite.ts'
 import { Libp2pTransport } from '../../src/transport/libp2p.ts'
 import { nodes, type TestNode } from './nodes.ts'
