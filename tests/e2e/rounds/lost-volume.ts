@@ -16,7 +16,7 @@ export const lostVolume: Scenario = async ({ test, random, watch }) => {
   await cluster.ready(...peers)
   cluster.startWriting()
 
-  return async () => {
+  return async (round) => {
     const off = random.pick(peers)
     const emptied = random.pick(peers.filter((peer) => peer !== off))
     await cluster.makesProgress()
@@ -25,7 +25,7 @@ export const lostVolume: Scenario = async ({ test, random, watch }) => {
     await emptied.kill()
     await seeded.loseVolume(emptied)
     // In half of the rounds, the only peer that has all acknowledged pins restarts last.
-    const late = random.chance(0.5) ? peers.filter((peer) => peer !== off && peer !== emptied) : [off]
+    const late = round % 2 === 0 ? peers.filter((peer) => peer !== off && peer !== emptied) : [off]
     for (const peer of late) await peer.kill()
     for (const peer of peers) if (!late.includes(peer) && !peer.running) cluster.start(peer)
     await sleep(random.int(0, LATE_MAX))

@@ -5,9 +5,9 @@ import type { Scenario } from './scenario.ts'
 export const returning: Scenario = async (stage) => {
   const { random } = stage
   const cluster = await joinedCluster(stage, { name: 'left and joined', peers: 3, earlyPins: 100 })
-  return async () => {
+  return async (round) => {
     const gone = random.pick(cluster.members)
-    if (random.chance(0.3)) await gone.kill()
+    if (round % 2 === 1) await gone.kill()
     await removeAndReturn(cluster, gone, random.pick(cluster.members.filter((peer) => peer !== gone)))
   }
 }

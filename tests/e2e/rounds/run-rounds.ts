@@ -71,7 +71,7 @@ async function runOn(
     const round = await scenario({ ...deps, watch })
     const end = Math.min(options.rounds, rounds + ROUNDS_PER_CLUSTER)
     while (rounds < end) {
-      await round()
+      await round(rounds)
       rounds++
     }
   } catch (err) {

@@ -10,5 +10,8 @@ export interface Stage {
   watch(name: string): WatchedCluster
 }
 
-/** Sets up a scenario's clusters and returns the function that runs one round. */
-export type Scenario = (stage: Stage) => Promise<() => Promise<void>>
+/**
+ * Sets up a scenario's clusters, and returns the function that runs one round. A scenario with two variants chooses by
+ * the round's number, not by chance, so that any two rounds in a row run both.
+ */
+export type Scenario = (stage: Stage) => Promise<(round: number) => Promise<void>>

@@ -22,7 +22,7 @@ export const twoClusters: Scenario = async (stage) => {
   const moving = current.members.at(-1)
   if (moving === undefined) throw new Error('the cluster has no peers')
 
-  return async () => {
+  return async (round) => {
     ;[current, other] = [other, current]
     await moving.stop()
     other.leave(moving)
@@ -31,8 +31,8 @@ export const twoClusters: Scenario = async (stage) => {
     current.enter(moving)
     await join(current, moving, through)
     await current.makesProgress()
-    // Vary which of the two clusters has the higher term.
-    if (random.chance(0.5)) await restartOne(other)
+    // Vary which of the two clusters has the higher term. Four rounds combine this in every way with the variants below.
+    if (round % 4 === 0 || round % 4 === 3) await restartOne(other)
 
     const rest = current.members.filter((peer) => peer !== moving)
     await Promise.all(rest.map((peer) => peer.kill()))
@@ -40,7 +40,7 @@ export const twoClusters: Scenario = async (stage) => {
     for (const peer of rest) {
       current.start(peer)
       // In half of the rounds, one peer returns first and forms a quorum with the moved peer.
-      if (random.chance(0.5)) await current.ready(peer)
+      if (round % 2 === 0) await current.ready(peer)
     }
     await current.ready(...rest)
     await current.agreesOnPeerset()
