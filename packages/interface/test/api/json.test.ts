@@ -1,6 +1,6 @@
-import { PinType, pinOf, TrackerStatus } from '@cluster/interface'
-import { globalPinInfo, parseJson, ROUTES, storedPin, submittedPin } from '@cluster/interface/api'
 import { describe, expect, test } from 'vitest'
+import { globalPinInfo, parseJson, ROUTES, storedPin, submittedPin } from '../../src/api/index.ts'
+import { PinType, pinOf, TrackerStatus } from '../../src/index.ts'
 
 const { codec: addedOutput } = ROUTES.add.answer
 const { codec: alerts } = ROUTES.alerts.answer

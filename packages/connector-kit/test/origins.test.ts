@@ -1,7 +1,7 @@
-import { type DialOrigin, dialOrigins } from '@cluster/connector-kit'
 import type { SearchReport } from '@cluster/interface'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
+import { type DialOrigin, dialOrigins } from '../src/index.ts'
 
 const dial: DialOrigin = async (address) => {
   if (address.startsWith('/silent')) await new Promise(() => {})

@@ -1,6 +1,6 @@
-import { type GlobalPinInfo, type PeerPinStatus, TrackerStatus } from '@cluster/interface'
-import { globalPinInfo } from '@cluster/interface/api'
 import { expect, test } from 'vitest'
+import { globalPinInfo } from '../../src/api/index.ts'
+import { type GlobalPinInfo, type PeerPinStatus, TrackerStatus } from '../../src/index.ts'
 
 const statusOf = (change: Partial<PeerPinStatus>): PeerPinStatus => ({
   peername: 'host',
