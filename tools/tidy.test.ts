@@ -149,12 +149,12 @@ describe('imports', () => {
 })
 
 describe('sources', () => {
-  // The linter forbids the other ways to read the time or to set a timer.
+  // The linter forbids `Date.now` and the global timers, but does not see these forms.
   it('get the date and timers from the Clock port', () => {
     const libraries = sources.filter(
       (file) => !/^apps\/|^packages\/(testkit|runtime)|\/src\/(testing|page)\//.test(file),
     )
-    const AMBIENT = /new Date\(\)|\bset(Timeout|Interval)\b[^}]*\} from 'node:timers/
+    const AMBIENT = /new Date\(\)|\bglobalThis\.(set(Timeout|Interval)|Date)\b|\bset(Timeout|Interval)\b[^}]*\} from 'node:timers/
     expect(libraries.filter((file) => AMBIENT.test(code(file)))).toEqual([])
   })
 

@@ -2,7 +2,7 @@ import { SeededRandom } from '@cluster/testkit'
 import { inject, it } from 'vitest'
 import { ALL_CASES, checkCase, titleOf } from './start-cases.ts'
 
-/** All cases take three minutes, so a run takes one of this many shares. Four seeds in a row cover all cases. */
+/** All cases take three minutes, so a run takes one of this many shares. The seed chooses which. */
 const SHARES = Number(process.env.START_SHARES ?? 4)
 
 // Taking every fourth case would give the last peer the same few disks and flags throughout a run.
