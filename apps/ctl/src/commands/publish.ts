@@ -32,6 +32,7 @@ import {
   listingFlag,
   note,
   printPublished,
+  requireContentCheck,
   setListings,
   sharedTimeout,
   waitForVersion,
@@ -47,8 +48,6 @@ import { UploadProgress } from '../upload-progress.ts'
 import { yesFlag } from '../versions/confirm-keep.ts'
 import { versionIdOf } from '../wait.ts'
 import { failIfIncomplete, ignoreFlags, replicationFlag, UploadCommand } from './upload-command.ts'
-
-/** Any CID does to find out whether a peer lists shares. */
 
 const UNFINISHED =
   'An existing site switches to this version once it is replicated. Run the command again then, to finish and get the URL'
@@ -125,6 +124,7 @@ $ ipfs-cluster-ctl sites rollback blog`
     const session = await this.session(flags)
     const gateway = await requireGateway(session.client.gateway())
     if (gateway.url === undefined) throw new ClientError('', NO_GATEWAY)
+    requireContentCheck(gateway)
     const scopes: readonly Scope[] = wanted || !local || gateway.isPublishedOnly ? VERSION_SCOPES : ['read', 'add']
     await requireScopes(
       session,

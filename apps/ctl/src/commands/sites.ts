@@ -20,6 +20,7 @@ import {
   listingFlag,
   note,
   printPublished,
+  requireContentCheck,
   setSite,
   sharedTimeout,
   sitesOf,
@@ -93,6 +94,7 @@ $ ipfs-cluster-ctl sites add blog --domain www.example.org`
     const wanted = { ...wantedSite(nameOf(args.name), flags), allowsHidden: flags.hidden || undefined }
     const session = await this.session(flags)
     const gateway = await requireGateway(session.client.gateway())
+    requireContentCheck(gateway)
     await requireVersions(session, wanted.name)
     // Without a gateway or subdomains here, the site may be meant for another peer's gateway.
     if (wanted.host === undefined ? gateway.hasSubdomains : gateway.url !== undefined)

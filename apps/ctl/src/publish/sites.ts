@@ -1,7 +1,7 @@
 /** What `publish` and the `sites` commands share. */
 
 import { Flags } from '@cluster/cli'
-import { PinKey, type PinRequest, type Site, type WantedSite } from '@cluster/interface'
+import { type GatewayInfo, PinKey, type PinRequest, type Site, type WantedSite } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { ClientError, EXIT } from '../client-error.ts'
 import type { Session } from '../commands/base-command.ts'
@@ -39,6 +39,26 @@ export const hiddenFlag = {
 
 /** The metadata with which the peer publishes hidden entries. */
 export const hiddenConsent = (isGiven: boolean) => (isGiven ? { [PinKey.publishHidden]: 'true' } : {})
+
+/** A peer of a release before 2.0.0 would publish private files unchecked, and would never let a link expire. */
+export function requireContentCheck({ checksContent }: GatewayInfo): void {
+  if (!checksContent)
+    throw new ClientError(
+      '',
+      'the contacted peer runs a release before 2.0.0, which cannot check what it publishes. Fix: upgrade it',
+    )
+}
+
+/** Like `requireContentCheck`, if the named pin has a site. The token may lack the scope to tell. */
+export async function requireCheckIfSite(session: Session, name: string): Promise<void> {
+  const [gateway, sites = []] = await Promise.all([session.client.gateway(), session.client.sites()]).catch(
+    (err: unknown) => {
+      if (err instanceof RestError) return []
+      throw err
+    },
+  )
+  if (gateway !== undefined && sites.some((site) => site.name === name)) requireContentCheck(gateway)
+}
 
 export const note = (text: string): void => void process.stderr.write(`${text}\n`)
 

@@ -22,7 +22,7 @@ import {
   resolveName,
   withStatus,
 } from '../../pin-names.ts'
-import { hiddenConsent, hiddenFlag, noteSites } from '../../publish/sites.ts'
+import { hiddenConsent, hiddenFlag, noteSites, requireCheckIfSite } from '../../publish/sites.ts'
 import { requireAccounts } from '../../unknown-route.ts'
 import { confirmKeep, yesFlag } from '../../versions/confirm-keep.ts'
 import { waitForName } from '../../wait-for-name.ts'
@@ -78,6 +78,7 @@ $ ipfs-cluster-ctl pin versions dataset`
     const { path } = await resolveName(session, args.path ?? '', pathArgument)
     if (flags.wait) await requireReadScope(session, '--wait')
     const { keep, yes, follow: follows } = flags
+    await requireCheckIfSite(session, name)
     const versions = await visibleVersions(session, name)
     const consent = await confirmKeep(versions, { keep, yes, cid: path.replace(/^\/ipfs\//, '') })
     const version = await requireAccounts(client.setNamedPin(name, path, options, { keep, follows, ...consent })).catch(
