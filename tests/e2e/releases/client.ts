@@ -54,6 +54,7 @@ export class Client {
     return stdout.trim()
   }
 
+  /** Use each client for one request: the SDK adopts the time of a response's `Date` header, which is the real one. */
   s3(as: Login): S3 {
     const { ports, credentials } = this.#options
     const key = credentials.s3Keys?.[as]

@@ -121,10 +121,10 @@ async function expectReversals(peer: Peer, client: Client, { reversals, removed 
 }
 
 async function expectCompletion(client: Client, { as, object, headers, etags }: UnfinishedUpload): Promise<void> {
-  const [s3, parts] = [client.s3(as), partsOf(as)]
-  const second = await s3.uploadPart({ ...object, PartNumber: 2, Body: parts[1] })
+  const parts = partsOf(as)
+  const second = await client.s3(as).uploadPart({ ...object, PartNumber: 2, Body: parts[1] })
   const Parts = [etags[0], second.ETag, etags[1]].map((ETag, index) => ({ ETag, PartNumber: index + 1 }))
-  await s3.completeMultipartUpload({ ...object, MultipartUpload: { Parts } })
+  await client.s3(as).completeMultipartUpload({ ...object, MultipartUpload: { Parts } })
   const input = { Bucket: object.Bucket, Key: object.Key }
   const sha256 = hash('sha256', Buffer.concat(parts))
   expect(await client.ask({ as, s3: 'getObject', input })).toMatchObject({ ...headers, sha256 })
