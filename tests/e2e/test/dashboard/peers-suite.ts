@@ -139,11 +139,12 @@ export function peersSuite(): void {
 
   it('shows the stuck pins of a removal, and does not treat a truncated stream as success', async ({ ui, peer }) => {
     const stuck = { count: 3, examples: [{ cid: cidOf('big'), name: 'big', why: 'no peer has room for 100 kB' }] }
-    const progress = { removed: false, moved: 1, pending: 3, short: 0, why: '', stuck, waiting_for: 'a quorum' }
+    const stall = { cause: 'there is no quorum', fix: 'Start a peer.' }
+    const progress = { removed: false, moved: 1, pending: 3, short: 0, why: '', stuck, stall }
     await ui.page.route('**/remove*', (route) => route.fulfill({ body: `${JSON.stringify(progress)}\n` }))
     await ui.open(`peers/${peer.id}`)
     await ui.pressAndConfirm('Remove')
-    await ui.see('3 pins cannot move', 'no peer has room', 'Waiting for: a quorum')
+    await ui.see('3 pins cannot move', 'no peer has room', 'Stalled: there is no quorum')
     await ui.page.locator('dialog [role=alert]', { hasText: 'updates were interrupted' }).waitFor()
     await ui.expectAccessible()
   })
