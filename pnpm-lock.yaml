@@ -455,6 +455,10 @@ importers:
       multiformats:
         specifier: ^14.0.8
         version: 14.0.8
+    devDependencies:
+      '@cluster/testkit':
+        specifier: workspace:*
+        version: link:../testkit
 
   packages/consensus-crdt:
     dependencies:
