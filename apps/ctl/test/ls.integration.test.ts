@@ -106,4 +106,9 @@ describe('diff', () => {
     expect(JSON.parse((await diff('--json', 'docs/x')).stdout)).toMatchObject({ name: 'd', change: 'added' })
     expect(paths).toEqual([`/ipfs/${A}/x`, `/ipfs/${B}/x`])
   })
+
+  it.each([[[]], [[FILE]]])('does not take a plain listing for "no changes"', async (entries) => {
+    const { diff } = await serve(...entries)
+    expect(await diff(A, B)).toMatchObject({ code: 2, stdout: expect.stringContaining('older release') })
+  })
 })
