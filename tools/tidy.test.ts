@@ -154,7 +154,8 @@ describe('sources', () => {
     const libraries = sources.filter(
       (file) => !/^apps\/|^packages\/(testkit|runtime)|\/src\/(testing|page)\//.test(file),
     )
-    const AMBIENT = /new Date\(\)|\bglobalThis\.(set(Timeout|Interval)|Date)\b|\bset(Timeout|Interval)\b[^}]*\} from 'node:timers/
+    const AMBIENT =
+      /new Date\(\)|\bglobalThis\.(set(Timeout|Interval)|Date)\b|\bset(Timeout|Interval)\b[^}]*\} from 'node:timers/
     expect(libraries.filter((file) => AMBIENT.test(code(file)))).toEqual([])
   })
 
