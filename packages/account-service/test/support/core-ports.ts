@@ -1,4 +1,4 @@
-/** Stand-ins for what core gives this package, in a cluster of one peer. */
+/** Fakes of what core gives this package, in a cluster of one peer. */
 
 import { createImporter } from '@cluster/importer'
 import { type AddOptions, type AddSource, type PeerId, pinOf, replicationOf } from '@cluster/interface'
@@ -9,7 +9,7 @@ import type { UploadOptions } from '../../src/upload-owner.ts'
 
 export const SELF: PeerId = '12D3KooWFjHyoJwExwWbdcrenpFxmqxurWAvWdKMQ5nwFTnzmg2m'
 
-/** For a method that has no stand-in. */
+/** For a method that has no fake. */
 export function needsCore(): never {
   throw new Error('this test needs a whole peer: it belongs in core')
 }
