@@ -12,7 +12,7 @@ export function closedApis({ config }: UpgradedPeer): Finding | undefined {
   return warn('users', text, 'give their clients a user of api.restapi.basic_auth_credentials')
 }
 
-/** Up to 2.0.0, the cluster port accepted the secret in place of credentials, whoever had been removed. */
+/** Up to 2.0.0, the cluster port accepted the secret in place of credentials, even after a peer that has it was removed. */
 export function secretOnClusterPort({ config }: UpgradedPeer): Finding | undefined {
   const { api, cluster, consensus } = config
   const isOffered = consensus.raft && cluster.secret && api.restapi?.libp2p_listen_multiaddress.length === 0
